@@ -106,6 +106,7 @@ std::expected<client::ConsumerConfig, ToolError> consumer_config(const ClientCon
   out.fetch_max_bytes = c.number32("fetch.max.bytes");
   out.fetch_max_wait_ms = c.number32("fetch.max.wait.ms");
   out.retry_backoff_ms = c.number32("retry.backoff.ms");
+  out.max_poll_records = c.number32("max.poll.records");
   out.rack = c.text("client.rack");
   return out;
 }

@@ -66,8 +66,7 @@ class Printer {
 
   int run() {
     auto last = std::chrono::steady_clock::now();
-    const auto reached_limit = [&] { return plan_.max_messages >= 0 && count_ >= plan_.max_messages; };
-    while (!reached_limit() && end_signal() == 0 && !out_.failed() && status_ == 0) {
+    while (!done()) {
       if (source_.empty()) {
         out_.flush();
         if (out_.reader_gone()) break;
@@ -108,46 +107,47 @@ class Printer {
   int64_t count() const { return count_; }
 
  private:
-  bool print(const client::FetchedChunk& chunk) {
-    Offset up_to = chunk.from;
-    bool proceed = true;
-    const auto intact = reader_.read(chunk, [&](const client::ConsumedRecord& record) {
-      if (plan_.max_messages >= 0 && count_ >= plan_.max_messages) return false;
-      ++count_;
-      up_to = record.offset + 1;
-      line_.clear();
-      auto ok = formatter_.write(chunk.tp.topic, chunk.tp.partition, record, line_);
-      out_.put(line_);
-      if (!ok) {
-        out_.flush();
-        const bool skip = plan_.skip_on_error;
-        log_exception(
-            skip ? "Error processing message, skipping this message: " : "Unknown error when running consumer: ",
-            ok.error().exception, ok.error().message);
-        if (!skip) {
-          status_ = 1;
-          proceed = false;
-        }
-      }
-      return proceed && !out_.failed() && end_signal() == 0;
-    });
+  bool done() const {
+    const bool reached_limit = plan_.max_messages >= 0 && count_ >= plan_.max_messages;
+    return reached_limit || end_signal() != 0 || out_.failed() || status_ != 0;
+  }
 
-    // Only records that have been written may be committed. After a failed write, the group gets the whole chunk again.
+  // As with Apache's tool, a record that the formatter rejects counts as consumed.
+  void print(const TopicPartition& tp, const client::ConsumedRecord& record) {
+    ++count_;
+    line_.clear();
+    const auto ok = formatter_.write(tp.topic, tp.partition, record, line_);
+    out_.put(line_);
+    if (ok) return;
+
     out_.flush();
-    const bool fully_consumed =
-        intact && proceed && end_signal() == 0 && (plan_.max_messages < 0 || count_ < plan_.max_messages);
-    if (fully_consumed) up_to = chunk.next;
-    source_.release(chunk.tp, chunk.records.size(), out_.failed() ? -1 : up_to);
+    const bool skip = plan_.skip_on_error;
+    log_exception(skip ? "Error processing message, skipping this message: " : "Unknown error when running consumer: ",
+                  ok.error().exception, ok.error().message);
+    if (!skip) status_ = 1;
+  }
+
+  // Returns false if the chunk is corrupt.
+  bool print(const client::FetchedChunk& chunk) {
+    const auto write = [&](const client::ConsumedRecord& record) {
+      if (done()) return false;
+      print(chunk.tp, record);
+      return true;
+    };
+    const auto flush = [&] {
+      out_.flush();
+      return !out_.failed();
+    };
+    const auto intact = source_.read(chunk, reader_, {write, flush});
     if (!intact) {
       log_exception(
           "Error processing message, terminating consumer process: ", "org.apache.kafka.common.KafkaException",
           "Received exception when fetching the next record from " + chunk.tp.text() +
               ". If needed, please seek past the record to continue consumption.");
       std::fprintf(stderr, "Caused by: org.apache.kafka.common.KafkaException: %s\n", intact.error().text().c_str());
-      status_ = failure_status_;
-      return false;
+      if (status_ == 0) status_ = failure_status_;
     }
-    return proceed;
+    return intact.has_value();
   }
 
   int finish() {

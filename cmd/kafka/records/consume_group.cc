@@ -19,11 +19,13 @@ constexpr int64_t kGroupPollMs = 50;
 
 using EndOffsets = std::map<TopicPartition, Offset>;
 
-// Whether the consumer has fetched its partitions up to `ends`, and all chunks have been taken.
+// Whether the consumer has fetched its partitions up to `ends`, and all chunks have been taken. During a rebalance the
+// positions say nothing, because chunks are dropped.
 bool reached_ends(RecordSource& source, const EndOffsets& ends) {
   bool reached = false;
   source.runtime().on_reactor([&] {
-    reached = source.empty() && std::ranges::all_of(source.consumer().assignment(), [&](const TopicPartition& tp) {
+    reached = source.consumer().stable() && source.empty() &&
+              std::ranges::all_of(source.consumer().assignment(), [&](const TopicPartition& tp) {
                 const auto end = ends.find(tp);
                 return end == ends.end() || source.consumer().position(tp) >= end->second;
               });
@@ -68,40 +70,33 @@ Done consume_in_group(Tool& tool, const std::vector<std::string>& topics, const 
   const auto subscribe = [&](client::Consumer& consumer, client::KafkaClient&) {
     consumer.subscribe({topics.begin(), topics.end()});
   };
-  RecordSource source(connector_options(config), std::move(setup->kafka), setup->consumer, subscribe, true);
-  bool assigned = false;
-  const auto on_change = [&](const RecordSource::GroupChange& change) {
-    assigned = !change.revoked;
-    if (change.revoked) source.resume_rebalance();
-  };
+  RecordSource source(connector_options(config), std::move(setup->kafka), setup->consumer, subscribe);
   client::RecordReader reader(true, admin::kUncompressedBatchBytesMax);
-  const auto print_chunk = [&](const client::FetchedChunk& chunk) -> Done {
-    const Offset end = follow ? chunk.next : std::min(chunk.next, ends[chunk.tp]);
-    Offset consumed = end;
-    const auto intact = reader.read(chunk, [&](const client::ConsumedRecord& record) {
-      if (record.offset >= end) return false;
+  const auto print_chunk = [&](client::FetchedChunk& chunk) -> Done {
+    if (!follow) chunk.next = std::min(chunk.next, ends[chunk.tp]);
+    const auto write = [&](const client::ConsumedRecord& record) {
+      if (printer.count() == limit || end_signal() != 0) return false;
       if (selection.filter.accepts(record))
         printer.print_if_selected(decoder, admin::Record::copy_of(chunk.tp, record));
-      if (printer.count() == limit) consumed = record.offset + 1;
-      return printer.count() < limit;
-    });
-    tool.out.flush();
+      return true;
+    };
+    const auto flush = [&] {
+      tool.out.flush();
+      return !tool.out.failed();
+    };
+    const auto intact = source.read(chunk, reader, {write, flush});
     if (!intact) return std::unexpected(message_only_error(intact.error().text()));
-    source.release(chunk.tp, chunk.records.size(), tool.out.failed() || consumed <= chunk.from ? -1 : consumed);
     return {};
   };
 
   Done result;
   while (result && printer.count() < limit && end_signal() == 0 && !tool.out.reader_gone()) {
-    if (!follow && assigned && reached_ends(source, ends)) break;
+    if (!follow && reached_ends(source, ends)) break;
     client::FetchedChunk chunk;
     client::ConsumerFailure failure;
     switch (source.next(chunk, failure, kGroupPollMs)) {
       case RecordSource::PollStatus::kChunk:
         result = print_chunk(chunk);
-        break;
-      case RecordSource::PollStatus::kGroupChange:
-        on_change(source.take_change());
         break;
       case RecordSource::PollStatus::kFailure: {
         const std::string acl = "--consumer --topic " + join(topics, " --topic ") + " --group " +
@@ -112,11 +107,12 @@ Done consume_in_group(Tool& tool, const std::vector<std::string>& topics, const 
       case RecordSource::PollStatus::kWrongPeer:
         result = std::unexpected(message_only_error(source.wrong_peer().hint));
         break;
+      case RecordSource::PollStatus::kGroupChange:  // not requested from this source
       case RecordSource::PollStatus::kNothing:
         break;
     }
   }
-  source.stop(on_change);
+  source.stop();
   return result;
 }
 

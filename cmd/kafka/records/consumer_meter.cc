@@ -31,6 +31,10 @@ bool ConsumerMeter::run() {
     const RecordSource::PollStatus got = source_.next(chunk, failure, 100);
     now = wall_ms();
     if (got == RecordSource::PollStatus::kNothing) continue;
+    if (got == RecordSource::PollStatus::kGroupChange) {
+      on_change(source_.take_change());
+      continue;
+    }
     if (got == RecordSource::PollStatus::kWrongPeer) {
       report_peer_problem(source_.wrong_peer());
       return false;
@@ -40,13 +44,14 @@ bool ConsumerMeter::run() {
       return false;
     }
     const int64_t before = total_.records;
-    const auto intact = reader_.read(chunk, [&](const client::ConsumedRecord& r) {
+    const auto count = [&](const client::ConsumedRecord& r) {
+      if (total_.records >= plan_.records) return false;
       ++total_.records;
       total_.bytes += static_cast<int64_t>(r.key.size() + r.value.size());
       if (ages_wanted && r.timestamp >= 0) age_.add(std::max<int64_t>(now - r.timestamp, 0) * 1000);
-      return total_.records < plan_.records;
-    });
-    source_.release(chunk.tp, chunk.records.size(), chunk.next);
+      return true;
+    };
+    const auto intact = source_.read(chunk, reader_, {count, [] { return true; }});
     if (!intact) {
       report(caused_by_text({"org.apache.kafka.common.KafkaException",
                              "Received exception when fetching the next record from " + chunk.tp.text() +
@@ -59,6 +64,13 @@ bool ConsumerMeter::run() {
   }
   return true;
 }
+
+void ConsumerMeter::on_change(const RecordSource::GroupChange& change) {
+  if (!change.revoked) return join_.assigned();
+  join_.revoked();
+  source_.resume_rebalance();
+}
+
 void ConsumerMeter::progress(int64_t now) {
   const int64_t join_ms = join_.take_recent();
   if (plan_.detailed && plan_.format == Format::kClassic) {

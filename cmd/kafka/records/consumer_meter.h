@@ -1,9 +1,9 @@
 // ConsumerMeter consumes records and reports the throughput, for kz consumer-perf-test.
 // Source of the output format: ConsumerPerformance.scala @ 3.4.0.
 #pragma once
-#include <atomic>
 #include <cstdint>
 #include <string>
+#include <utility>
 
 #include "cmd/kafka/records/load_stats.h"
 #include "cmd/kafka/records/record_source.h"
@@ -19,7 +19,7 @@ struct ReadCount {
   int64_t bytes = 0;  // keys and values only
 };
 
-// The time spent in rebalances, in milliseconds. The reactor updates it and the tool's thread reads it.
+// The time spent in rebalances, in milliseconds.
 class JoinTime {
  public:
   void revoked() { since_ = wall_ms(); }
@@ -30,10 +30,10 @@ class JoinTime {
   }
   int64_t all() const { return all_; }
   // Returns the time accumulated since the previous call.
-  int64_t take_recent() { return recent_.exchange(0); }
+  int64_t take_recent() { return std::exchange(recent_, 0); }
 
  private:
-  std::atomic<int64_t> since_ = wall_ms(), all_ = 0, recent_ = 0;
+  int64_t since_ = wall_ms(), all_ = 0, recent_ = 0;
 };
 
 struct ConsumerPerfPlan {
@@ -58,6 +58,7 @@ class ConsumerMeter {
   void print(int64_t start, int64_t end) const;
 
  private:
+  void on_change(const RecordSource::GroupChange& change);
   void progress(int64_t now);
 
   RecordSource& source_;

@@ -197,17 +197,15 @@ int run_consumer_perf(const Invocation& invocation, const Parsed& parsed) {
   if (!setup) return report(invocation, setup.error());
   const int64_t start = wall_ms();
   JoinTime join;
-  RecordSource source(connector_options(*config), std::move(setup->kafka), setup->consumer,
-                      [&](client::Consumer& c, client::KafkaClient&) {
-                        c.set_assignment_listener([&](const std::vector<TopicPartition>&) { join.assigned(); });
-                        c.set_revocation_listener([&](const std::vector<TopicPartition>&, std::function<void()> then) {
-                          join.revoked();
-                          then();
-                        });
-                        if (parsed.has("topic")) return c.subscribe({parsed.get("topic")});
-                        c.subscribe_matching([include = *JavaRegex::compile(parsed.get("include"))](
-                                                 const std::string& name) { return include.matches(name); });
-                      });
+  RecordSource source(
+      connector_options(*config), std::move(setup->kafka), setup->consumer,
+      [&](client::Consumer& c, client::KafkaClient&) {
+        if (parsed.has("topic")) return c.subscribe({parsed.get("topic")});
+        c.subscribe_matching([include = *JavaRegex::compile(parsed.get("include"))](const std::string& name) {
+          return include.matches(name);
+        });
+      },
+      true);
   ConsumerMeter meter(source, join, *plan, out);
   const bool ok = meter.run();
   const int64_t end = wall_ms();

@@ -1,14 +1,15 @@
 #include "cmd/kafka/records/record_source.h"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 namespace kz::cmd {
 
 RecordSource::RecordSource(net::ConnectorOptions connector, client::KafkaClientConfig client,
                            const client::ConsumerConfig& consumer, const Start& start, bool report_rebalances)
-    : session_(std::move(connector), std::move(client), [this](PeerProblem problem) {
+    : report_rebalances_(report_rebalances),
+      poll_records_max_(consumer.max_poll_records),
+      session_(std::move(connector), std::move(client), [this](PeerProblem problem) {
         std::lock_guard lock(mutex_);
         if (problem.rejection) failure_ = {problem.rejection->exception, problem.rejection->message};
         wrong_peer_ = std::move(problem);
@@ -26,11 +27,14 @@ RecordSource::RecordSource(net::ConnectorOptions connector, client::KafkaClientC
       failure_ = f;
       arrived_.notify_one();
     });
-    const auto& strategies = consumer.group.strategies;
-    if (report_rebalances) {
-      install_rebalance_listeners(
-          std::ranges::all_of(strategies, [](auto s) { return s == client::Strategy::kCooperativeSticky; }));
-    }
+    const bool cooperative = std::ranges::all_of(consumer.group.strategies,
+                                                 [](auto s) { return s == client::Strategy::kCooperativeSticky; });
+    consumer_->set_revocation_listener([this, cooperative](const auto& partitions, std::function<void()> then) {
+      // As in Java, only the eager protocol reports an empty revocation.
+      if (cooperative && partitions.empty()) return then();
+      on_revocation(partitions, std::move(then));
+    });
+    if (report_rebalances) consumer_->set_assignment_listener(std::bind_front(&RecordSource::on_assignment, this));
     start(*consumer_, session_.kafka());
   });
 }
@@ -48,10 +52,10 @@ void RecordSource::stop(const std::function<void(const GroupChange&)>& on_change
     });
   });
   std::unique_lock lock(mutex_);
-  while (!closed_) {
+  while (!closed_ || !changes_.empty()) {
     if (!changes_.empty()) {
       lock.unlock();
-      on_change(take_change());
+      on_change ? on_change(take_change()) : skip_change();
       lock.lock();
       continue;
     }
@@ -66,7 +70,12 @@ RecordSource::PollStatus RecordSource::next(client::FetchedChunk& chunk, client:
   std::unique_lock lock(mutex_);
   arrived_.wait_for(lock, std::chrono::milliseconds(wait_ms),
                     [&] { return !changes_.empty() || !chunks_.empty() || failure_ || !wrong_peer_.hint.empty(); });
-  if (!changes_.empty()) return PollStatus::kGroupChange;
+  if (!changes_.empty()) {
+    if (report_rebalances_) return PollStatus::kGroupChange;
+    lock.unlock();
+    skip_change();
+    return PollStatus::kNothing;
+  }
   if (!chunks_.empty()) {
     chunk = std::move(chunks_.front());
     chunks_.pop_front();
@@ -78,13 +87,56 @@ RecordSource::PollStatus RecordSource::next(client::FetchedChunk& chunk, client:
   return PollStatus::kFailure;
 }
 
-void RecordSource::install_rebalance_listeners(bool cooperative) {
-  consumer_->set_assignment_listener([this, cooperative](const auto& partitions) { assign(partitions, cooperative); });
-  if (cooperative) return;
-  consumer_->set_revocation_listener([this](const std::vector<TopicPartition>& partitions, std::function<void()> then) {
-    revoking_all_ = !partitions.empty();
-    revoke(partitions, std::move(then));
+Fallible<void> RecordSource::read(client::FetchedChunk chunk, client::RecordReader& reader, const Sink& sink) {
+  Offset taken = chunk.from;  // the sink has taken the records before this offset
+  int32_t polled = 0;
+  bool stopped = false;
+  bool interrupted = false;
+
+  const auto end_poll = [&](size_t bytes) {
+    const bool written = sink.flush();
+    release(chunk.tp, bytes, written && taken > chunk.from ? taken : -1);
+    if (written && sink.released) sink.released();
+    stopped = stopped || !written;
+    polled = 0;
+  };
+  const auto intact = reader.read(chunk, [&](const client::ConsumedRecord& record) {
+    if (record.offset >= chunk.next) return false;
+    if (polled == poll_records_max_) {
+      if (!stopped) end_poll(0);
+      interrupted = !stopped && has_change();
+      if (stopped || interrupted) return false;
+    }
+    ++polled;
+    if (!sink.write(record)) stopped = true;
+    if (!stopped) taken = record.offset + 1;
+    return true;
   });
+
+  if (interrupted) {
+    chunk.from = taken;
+    std::lock_guard lock(mutex_);
+    chunks_.push_front(std::move(chunk));
+    return {};
+  }
+  if (intact && !stopped) taken = chunk.next;  // includes transaction markers and aborted records at the end
+  end_poll(chunk.records.size());
+  return intact;
+}
+
+// Reports the partitions that are new. With the eager protocol, those are all.
+void RecordSource::on_assignment(const std::vector<TopicPartition>& partitions) {
+  std::vector<TopicPartition> added;
+  for (const TopicPartition& tp : partitions) {
+    if (assigned_.insert(tp).second) added.push_back(tp);
+  }
+  queue_change(false, std::move(added));
+}
+
+void RecordSource::on_revocation(const std::vector<TopicPartition>& partitions, std::function<void()> then) {
+  for (const TopicPartition& tp : partitions) assigned_.erase(tp);
+  resume_.push_back(std::move(then));
+  queue_change(true, partitions);
 }
 
 void RecordSource::queue_change(bool revoked, std::vector<TopicPartition> partitions) {
@@ -93,55 +145,41 @@ void RecordSource::queue_change(bool revoked, std::vector<TopicPartition> partit
   arrived_.notify_one();
 }
 
-// Drops the queued chunks of these partitions, because their next owner will fetch those records.
-void RecordSource::revoke(std::vector<TopicPartition> partitions, std::function<void()> then) {
-  resume_ = std::move(then);
-  std::deque<client::FetchedChunk> kept, dropped;
-  {
-    std::lock_guard lock(mutex_);
-    for (client::FetchedChunk& chunk : chunks_) {
-      const bool gone = std::ranges::find(partitions, chunk.tp) != partitions.end();
-      (gone ? dropped : kept).push_back(std::move(chunk));
-    }
-    chunks_ = std::move(kept);
-  }
-  for (const client::FetchedChunk& chunk : dropped) consumer_->release(chunk.tp, chunk.records.size(), -1);
-  queue_change(true, std::move(partitions));
-}
-
-void RecordSource::assign(const std::vector<TopicPartition>& partitions, bool cooperative) {
-  const auto missing_in = [](const std::vector<TopicPartition>& from, const std::vector<TopicPartition>& in) {
-    std::vector<TopicPartition> out;
-    std::ranges::copy_if(from, std::back_inserter(out),
-                         [&](const TopicPartition& tp) { return std::ranges::find(in, tp) == in.end(); });
-    return out;
-  };
-  if (std::exchange(revoking_all_, false) && partitions.empty()) {
-    assigned_.clear();
-    return;
-  }
-  const std::vector<TopicPartition> before = std::exchange(assigned_, partitions);
-  if (!cooperative) return queue_change(false, partitions);
-  if (auto lost = missing_in(before, partitions); !lost.empty()) revoke(std::move(lost), [] {});
-  queue_change(false, missing_in(partitions, before));
+bool RecordSource::has_change() {
+  std::lock_guard lock(mutex_);
+  return !changes_.empty();
 }
 
 RecordSource::GroupChange RecordSource::take_change() {
   std::lock_guard lock(mutex_);
   GroupChange out = std::move(changes_.front());
   changes_.pop_front();
+  if (!out.revoked) return out;
+
+  const std::set<TopicPartition> revoked(out.partitions.begin(), out.partitions.end());
+  std::erase_if(chunks_, [&](const client::FetchedChunk& chunk) {
+    if (!revoked.contains(chunk.tp)) return false;
+    release(chunk.tp, chunk.records.size(), -1);
+    return true;
+  });
   return out;
+}
+
+void RecordSource::skip_change() {
+  if (take_change().revoked) resume_rebalance();
 }
 
 void RecordSource::resume_rebalance() {
   runtime().executor().post([this] {
-    if (auto then = std::exchange(resume_, nullptr)) then();
+    const std::function<void()> then = std::move(resume_.front());
+    resume_.pop_front();
+    then();
   });
 }
 
 bool RecordSource::empty() {
   std::lock_guard lock(mutex_);
-  return chunks_.empty();
+  return chunks_.empty() && changes_.empty();
 }
 
 PeerProblem RecordSource::wrong_peer() {

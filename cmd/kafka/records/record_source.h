@@ -1,5 +1,7 @@
 // RecordSource runs a consumer on its own reactor and queues the fetched chunks for the tool's thread. That thread
 // decodes each chunk and then releases it. The consumer pauses fetching while too many bytes are unreleased.
+// A rebalance waits until the tool's thread is between two polls. The queued chunks of revoked partitions are then
+// dropped, because their next owner fetches those records.
 // Call the public methods from the tool's thread.
 #pragma once
 #include <condition_variable>
@@ -8,6 +10,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -37,7 +40,23 @@ class RecordSource {
   enum class PollStatus : uint8_t { kChunk, kGroupChange, kNothing, kFailure, kWrongPeer };
   // Waits for an event for at most wait_ms, so that the caller can check for signals.
   PollStatus next(client::FetchedChunk& chunk, client::ConsumerFailure& failure, int64_t wait_ms);
+  // Whether next() has neither a chunk nor a group change.
   bool empty();
+
+  // The destination of records. A poll is at most max.poll.records records of one chunk.
+  struct Sink {
+    // Returns whether it has taken the record. After the first false, the reading ends with the current poll, and the
+    // rest of that poll does not count as taken.
+    std::function<bool(const client::ConsumedRecord&)> write;
+    // Called at the end of each poll. Returns whether all records taken so far have been written out.
+    std::function<bool()> flush;
+    // Optional. Called after a successful flush, when the offsets of the poll may be committed.
+    std::function<void()> released{};
+  };
+  // Passes the records before `chunk.next` to the sink, and releases those that were written out. If a rebalance
+  // begins, the rest of the chunk returns to the queue. Fails if a batch is corrupt.
+  Fallible<void> read(client::FetchedChunk chunk, client::RecordReader& reader, const Sink& sink);
+
   // After kWrongPeer: the service found at the broker's address, or what the consumer has waited for in vain.
   PeerProblem wrong_peer();
   // Returns `bytes` of a chunk to the fetch budget and allows offsets before `up_to` to be committed. With -1, the
@@ -53,15 +72,18 @@ class RecordSource {
   client::Consumer& consumer() { return *consumer_; }  // use on the reactor only
 
  private:
-  void install_rebalance_listeners(bool cooperative);
-  void revoke(std::vector<TopicPartition> partitions, std::function<void()> then);
-  void assign(const std::vector<TopicPartition>& partitions, bool cooperative);
+  void on_assignment(const std::vector<TopicPartition>& partitions);
+  void on_revocation(const std::vector<TopicPartition>& partitions, std::function<void()> then);
   void queue_change(bool revoked, std::vector<TopicPartition> partitions);
+  bool has_change();
+  void skip_change();
 
-  // These three are accessed on the reactor only.
-  std::vector<TopicPartition> assigned_;
-  bool revoking_all_ = false;     // an eager rebalance is revoking the whole assignment
-  std::function<void()> resume_;  // continues the rebalance
+  const bool report_rebalances_;
+  const int32_t poll_records_max_;
+
+  // These two are accessed on the reactor only.
+  std::set<TopicPartition> assigned_;
+  std::deque<std::function<void()>> resume_;  // one continuation for each revocation that the tool has not finished
 
   std::mutex mutex_;
   std::condition_variable arrived_;

@@ -86,11 +86,9 @@ std::string partition_list(const std::vector<TopicPartition>& partitions) {
 
 class EventPrinter {
  public:
-  // `poll_max` is max.poll.records. Apache's tool prints one event per poll(), so chunks are split at that size.
-  EventPrinter(RecordSource& source, Output& out, const Parsed& parsed, int64_t poll_max)
+  EventPrinter(RecordSource& source, Output& out, const Parsed& parsed)
       : source_(source),
         out_(out),
-        poll_max_(poll_max),
         records_max_(parsed.number("max-messages")),
         verbose_(parsed.has("verbose")),
         auto_commit_(parsed.has("enable-autocommit")) {}
@@ -107,13 +105,11 @@ class EventPrinter {
           print_event(source_.take_change());
           break;
         case RecordSource::PollStatus::kChunk:
-          read(chunk);
+          if (const auto intact = read(chunk); !intact)
+            return fail({"org.apache.kafka.common.KafkaException", intact.error().text()});
           break;
         case RecordSource::PollStatus::kFailure:
-          log::Logger("org.apache.kafka.tools.VerifiableConsumer")
-              .error("Error during processing, terminating consumer process: ");
-          report_trace({failure.exception, failure.message});  // log4j prints it after the logger's name
-          return wait_policy().apache_messages ? 0 : 1;
+          return fail({failure.exception, failure.message});
         case RecordSource::PollStatus::kWrongPeer:
           report_peer_problem(source_.wrong_peer());
           return 1;
@@ -153,16 +149,18 @@ class EventPrinter {
     Offset first = -1, last = -1;
   };
 
-  void read(const client::FetchedChunk& chunk) {
+  static int fail(const ToolError& error) {
+    log::Logger("org.apache.kafka.tools.VerifiableConsumer")
+        .error("Error during processing, terminating consumer process: ");
+    report_trace(error);  // log4j prints it after the logger's name
+    return wait_policy().apache_messages ? 0 : 1;
+  }
+
+  Fallible<void> read(const client::FetchedChunk& chunk) {
     PollResult current;
-    const auto intact = reader_.read(chunk, [&](const client::ConsumedRecord& r) {
-      if (current.polled == poll_max_) {
-        source_.release(chunk.tp, 0, current.last + 1);
-        print_event(chunk.tp, std::exchange(current, {}));
-        if (reached_limit()) return false;
-      }
+    const auto write = [&](const client::ConsumedRecord& r) {
       ++current.polled;
-      if (reached_limit()) return true;
+      if (reached_limit()) return false;
       if (current.first < 0) current.first = r.offset;
       current.last = r.offset;
       ++current.count;
@@ -175,39 +173,44 @@ class EventPrinter {
         event.number("offset", r.offset).print(out_);
       }
       return true;
-    });
-    if (!intact) log::Logger("org.apache.kafka.tools.VerifiableConsumer").error("{}", intact.error());
-    source_.release(chunk.tp, chunk.records.size(),
-                    !reached_limit()    ? chunk.next
-                    : current.count > 0 ? current.last + 1
-                                        : -1);
-    if (current.count > 0) print_event(chunk.tp, current);
+    };
+    const auto flush = [&] {
+      if (current.count > 0) print_consumed(chunk.tp, current);
+      out_.flush();
+      return !out_.failed();
+    };
+    const auto released = [&] {
+      if (current.count > 0 && !auto_commit_) commit(chunk.tp, current.last + 1);
+      current = {};
+    };
+    return source_.read(chunk, reader_, {write, flush, released});
   }
 
-  void print_event(const TopicPartition& tp, const PollResult& polled_records) {
-    const std::string where = partition_list({tp});
-    // without the closing "}]", so that fields can be appended
-    const std::string prefix = where.substr(0, where.size() - 2);
-    Event("records_consumed")
-        .number("count", polled_records.polled)
-        .raw("partitions", prefix + ",\"count\":" + std::to_string(polled_records.count) +
-                               ",\"minOffset\":" + std::to_string(polled_records.first) +
-                               ",\"maxOffset\":" + std::to_string(polled_records.last) + "}]")
-        .print(out_);
-    if (!auto_commit_) {
-      const bool ok = source_.runtime().wait<bool>([&](auto done) { source_.consumer().commit_released(done); });
-      Event event("offsets_committed");
-      event.raw("offsets", prefix + ",\"offset\":" + std::to_string(polled_records.last + 1) + "}]");
-      if (!ok)
-        event.text("error", "Offset commit failed: the group is rebalancing or its coordinator is not responding.");
-      event.raw("success", ok ? "true" : "false").print(out_);
-    }
+  // [{"topic":"foo","partition":0,FIELDS}]
+  static std::string partition_with(const TopicPartition& tp, const std::string& fields) {
+    const std::string list = partition_list({tp});
+    return list.substr(0, list.size() - 2) + "," + fields + "}]";
+  }
+
+  void print_consumed(const TopicPartition& tp, const PollResult& result) {
+    const std::string fields = "\"count\":" + std::to_string(result.count) +
+                               ",\"minOffset\":" + std::to_string(result.first) +
+                               ",\"maxOffset\":" + std::to_string(result.last);
+    Event("records_consumed").number("count", result.polled).raw("partitions", partition_with(tp, fields)).print(out_);
+  }
+
+  void commit(const TopicPartition& tp, Offset offset) {
+    const bool ok = source_.runtime().wait<bool>([&](auto done) { source_.consumer().commit_released(done); });
+    Event event("offsets_committed");
+    event.raw("offsets", partition_with(tp, "\"offset\":" + std::to_string(offset)));
+    if (!ok)
+      event.text("error", "Offset commit failed: the group is rebalancing or its coordinator is not responding.");
+    event.raw("success", ok ? "true" : "false").print(out_);
     out_.flush();
   }
 
   RecordSource& source_;
   Output& out_;
-  int64_t poll_max_;
   int64_t records_max_;
   bool verbose_, auto_commit_;
   client::RecordReader reader_{true};
@@ -242,7 +245,7 @@ int run_verifiable_consumer(const Invocation& invocation, const Parsed& parsed) 
   RecordSource source(
       connector_options(config), std::move(setup->kafka), setup->consumer,
       [&](client::Consumer& c, client::KafkaClient&) { c.subscribe({parsed.get("topic")}); }, true);
-  EventPrinter printer(source, out, parsed, config.number("max.poll.records"));
+  EventPrinter printer(source, out, parsed);
   int status = printer.run();
   source.stop([&](const RecordSource::GroupChange& change) { printer.print_event(change); });
   printer.end();

@@ -31,7 +31,7 @@ Consumer::Consumer(KafkaClient& client, ConsumerConfig config)
   client_.set_ready_listener([this](BrokerId) { pump(); });
   if (!config_.group.group_id.empty()) {
     GroupMember::Callbacks callbacks;
-    callbacks.before_rebalance = [this](std::function<void()> then) { before_rebalance(std::move(then)); };
+    callbacks.revoke = std::bind_front(&Consumer::revoke, this);
     callbacks.assigned = [this](const std::vector<TopicPartition>& list) { take_assignment(list); };
     callbacks.failed = [this](std::string exception, std::string message, ErrorCode code) {
       fail(std::move(exception), std::move(message), code);
@@ -89,7 +89,7 @@ void Consumer::add_waits(TimePoint before, std::vector<Wait>& out) const {
   for (const auto& [tp, p] : partitions_) {
     const TimePoint since =
         std::max(p.progressed, resumed_) + ms(p.last_error == ErrorCode::kNone ? config_.fetch_max_wait_ms : 0);
-    if (since > before) continue;
+    if (since > before || p.revoked) continue;
     if (p.stage == Stage::kNeedCommitted)
       return out.push_back(group_->coordinator_wait("the committed offsets", since));
     const BrokerId leader = client_.cluster().leader(tp);
@@ -207,7 +207,7 @@ void Consumer::pump() {
   std::map<BrokerId, std::vector<TopicPartition>> by_node;
   bool stale = false;
   for (auto& [tp, p] : partitions_) {
-    if (p.stage != Stage::kFetching) continue;
+    if (p.stage != Stage::kFetching || p.revoked) continue;
     if (p.not_before > at) {
       next = std::min(next, p.not_before);
       continue;
@@ -292,7 +292,7 @@ void Consumer::on_fetch(std::map<TopicPartition, std::pair<uint64_t, Offset>> re
       auto it = partitions_.find(tp);
       // Skip a partition that was revoked, reassigned or repositioned while the fetch was in flight.
       if (was == requested.end() || it == partitions_.end() || it->second.generation != was->second.first ||
-          it->second.stage != Stage::kFetching || it->second.position != was->second.second) {
+          it->second.revoked || it->second.stage != Stage::kFetching || it->second.position != was->second.second) {
         continue;
       }
       on_fetched(tp, it->second, node, data);
@@ -378,23 +378,35 @@ void Consumer::release(const TopicPartition& tp, size_t bytes, Offset next) {
 
 void Consumer::close(std::function<void()> done) {
   auto leave = [this, until = now() + kCoordinatorWaitMax, done = std::move(done)] {
-    closing_ = true;
     if (group_) return group_->leave(until, done);
     client_.executor().post(done);
   };
   closing_ = true;
-  if (!group_ || failed_ || (!config_.auto_commit && assignment().empty())) return leave();
-  before_rebalance(std::move(leave));
+  if (!group_ || failed_ || partitions_.empty()) return leave();
+  stop_consuming(assignment(), [this, leave] {
+    if (!config_.auto_commit) return leave();
+    commit_last(now() + kCoordinatorWaitMax, leave);
+  });
 }
 
-// Commits for the last time before the partitions are revoked.
-void Consumer::before_rebalance(std::function<void()> then) {
-  auto revoke = [this, then = std::move(then)] {
-    if (!on_revocation_ || !subscribed_) return then();
-    on_revocation_(assignment(), then);
+// The order matters. If the commit came first, the next owner would repeat what the application writes after it.
+void Consumer::revoke(const std::vector<TopicPartition>& list, std::function<void()> then) {
+  const auto remove = [this, list, then = std::move(then)] {
+    for (const TopicPartition& tp : list) partitions_.erase(tp);
+    then();
   };
-  if (!config_.auto_commit) return revoke();
-  commit_last(now() + kCoordinatorWaitMax, std::move(revoke));
+  stop_consuming(list, [this, remove] {
+    if (!config_.auto_commit) return remove();
+    commit_last(now() + kCoordinatorWaitMax, remove);
+  });
+}
+
+// Stops delivering the chunks of these partitions, and waits until the application has released those that it has.
+void Consumer::stop_consuming(std::vector<TopicPartition> list, std::function<void()> then) {
+  // A close and a rebalance can overlap. The application hears of each partition once.
+  std::erase_if(list, [&](const TopicPartition& tp) { return std::exchange(partitions_.at(tp).revoked, true); });
+  if (!on_revocation_ || !subscribed_ || (closing_ && list.empty())) return then();
+  on_revocation_(list, lifetime_.guard(std::move(then)));
 }
 
 // Retries while the coordinator is moving. Without this commit, the next owner would consume the records again.

@@ -36,6 +36,7 @@ struct ConsumerConfig {
   int32_t fetch_max_bytes = 52428800;
   int32_t fetch_max_wait_ms = 500;
   int32_t retry_backoff_ms = 100;
+  int32_t max_poll_records = 500;  // for the application: how many records it processes between two releases
   size_t buffer_bytes_max = size_t{64} * 1024 * 1024;  // fetching pauses while this many bytes are unreleased
   std::string rack{};
 };
@@ -62,8 +63,9 @@ class Consumer {
   void set_failure_listener(FailureListener listener) { on_failure_ = std::move(listener); }
   using AssignmentListener = std::function<void(const std::vector<TopicPartition>&)>;
   void set_assignment_listener(AssignmentListener listener) { on_assignment_ = std::move(listener); }
-  // Called with the current assignment before a rebalance or before leaving the group, after any automatic commit. The
-  // listener must call `then` to continue.
+  // Called with the partitions that the consumer gives up, and before each rebalance even if there are none. No more
+  // chunks of these partitions arrive. The listener must release all their chunks, whether it has processed or dropped
+  // them, and then call `then`. The automatic commit follows.
   using RevocationListener = std::function<void(const std::vector<TopicPartition>&, std::function<void()> then)>;
   void set_revocation_listener(RevocationListener listener) { on_revocation_ = std::move(listener); }
 
@@ -75,6 +77,7 @@ class Consumer {
   void assign(std::map<TopicPartition, std::optional<Offset>> partitions);
 
   // Reports that a chunk of `bytes` bytes has been processed. The records before offset `next` may now be committed.
+  // With a `next` of -1, the offset to commit stays as it is.
   void release(const TopicPartition& tp, size_t bytes, Offset next);
   // Commits the released offsets. `done` receives false if the commit failed, and the caller may retry.
   void commit_released(std::function<void(bool)> done);
@@ -82,6 +85,8 @@ class Consumer {
   void close(std::function<void()> done);
 
   std::vector<TopicPartition> assignment() const;
+  // Whether the group's assignment is in effect, and no rebalance is in progress.
+  bool stable() const { return group_ && group_->stable(); }
   std::optional<Offset> position(const TopicPartition& tp) const;
 
  private:
@@ -89,6 +94,7 @@ class Consumer {
   struct Partition {
     Stage stage = Stage::kNeedCommitted;
     bool request_in_flight = false;  // an OffsetFetch or ListOffsets request is in flight
+    bool revoked = false;            // waits for the application and the last commit
     int64_t reset_to = 0;            // the timestamp for ListOffsets
     Offset position = 0;
     Offset consumed = -1;  // the offset to commit; -1 if nothing has been consumed
@@ -111,7 +117,8 @@ class Consumer {
                 Result<kafka::FetchResponse> response);
   void on_fetched(const TopicPartition& tp, Partition& p, BrokerId node, kafka::FetchResponse::PartitionData& data);
   void reset(const TopicPartition& tp, Partition& p);
-  void before_rebalance(std::function<void()> then);
+  void revoke(const std::vector<TopicPartition>& partitions, std::function<void()> then);
+  void stop_consuming(std::vector<TopicPartition> partitions, std::function<void()> then);
   void commit_last(TimePoint until, std::function<void()> then);
   void commit(TimePoint until, std::function<void(GroupMember::Commit)> done);
   void arm_auto_commit();

@@ -1,6 +1,7 @@
 #include "core/client/consumer/group_member.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "core/client/find_coordinator.h"
 #include "core/kafka/message/heartbeat.h"
@@ -54,9 +55,11 @@ Wait GroupMember::coordinator_wait(const std::string& what, TimePoint since) con
 std::optional<Wait> GroupMember::join_wait() const {
   // A healthy coordinator delays the first rebalance by group.initial.rebalance.delay.ms. This is its default.
   constexpr Duration kUsualRebalanceTime = ms(3000);
-  if (state_ != State::kPreparing && state_ != State::kJoining && state_ != State::kSyncing) return std::nullopt;
   Wait wait = coordinator_wait("an assignment", joining_since_);
-  if (wait.node != kNoNode && client_.connections().ready(wait.node)) {
+  const bool connected = wait.node != kNoNode && client_.connections().ready(wait.node);
+  // During a revocation, a connected member waits for the application and not for the cluster.
+  if (!joining() && (state_ != State::kRevoking || connected)) return std::nullopt;
+  if (connected) {
     wait.since = wait.since + kUsualRebalanceTime;
     wait.error = ErrorCode::kRebalanceInProgress;
   }
@@ -121,49 +124,50 @@ void GroupMember::find_coordinator() {
 
 void GroupMember::rejoin(const char* reason) {
   if (state_ == State::kLeaving) return;
-  if (state_ == State::kPreparing || state_ == State::kJoining || state_ == State::kSyncing) {
+  if (state_ == State::kRevoking || joining()) {
     rejoin_needed_ = true;
     return;
   }
   log_.info("Request joining group due to: {}", reason);
-  const bool first = state_ == State::kIdle;
-  state_ = State::kPreparing;
   joining_since_ = now();
-  rejoin_needed_ = false;
-  client_.executor().cancel(std::exchange(heartbeat_timer_, 0));
-  auto go = lifetime_.guard([this] {
-    if (state_ != State::kPreparing) return;
-    if (!cooperative() && !owned_.empty()) {
-      // The eager protocol revokes all partitions first. owned_ is kept for the sticky assignors.
-      callbacks_.assigned({});
-    }
-    join();
-  });
-  if (first) return go();
-  callbacks_.before_rebalance(std::move(go));
+  if (state_ == State::kIdle) return join();
+  const bool keeps_partitions = cooperative() && generation_ >= 0;
+  revoke(keeps_partitions ? std::vector<TopicPartition>() : consuming_, [this] { join(); });
+}
+
+void GroupMember::revoke(std::vector<TopicPartition> partitions, std::function<void()> then) {
+  state_ = State::kRevoking;
+  joining_since_ = now();
+  std::erase_if(consuming_, [&](const TopicPartition& tp) { return std::ranges::binary_search(partitions, tp); });
+  callbacks_.revoke(partitions, lifetime_.guard([this, then = std::move(then)] {
+    if (state_ != State::kRevoking) return;
+    joining_since_ = now();
+    then();
+  }));
 }
 
 void GroupMember::retry_join() {
   client_.executor().cancel(retry_timer_);
-  state_ = State::kPreparing;
+  state_ = State::kBackingOff;
   retry_timer_ = client_.executor().after(ms(config_.retry_backoff_ms), [this] {
     retry_timer_ = 0;
-    if (state_ == State::kPreparing) join();
+    if (state_ == State::kBackingOff) join();
   });
 }
 
 void GroupMember::reset_membership() {
   generation_ = -1;
   if (!config_.instance_id) member_id_.clear();
-  // Another member may own these partitions by now.
-  if (!owned_.empty()) {
-    owned_.clear();
-    callbacks_.assigned({});
-  }
+  owned_.clear();
 }
 
 void GroupMember::join() {
+  // The member has dropped out of the group, so another member may own its partitions by now.
+  if (generation_ < 0 && !consuming_.empty()) return revoke(consuming_, [this] { join(); });
+
   state_ = State::kJoining;
+  rejoin_needed_ = false;
+  client_.executor().cancel(std::exchange(heartbeat_timer_, 0));
   const uint64_t round = ++epoch_;
   with_coordinator([this, round](BrokerId node) {
     if (round != epoch_ || state_ != State::kJoining) return;
@@ -311,18 +315,25 @@ void GroupMember::on_sync(Result<kafka::SyncGroupResponse> response) {
     }
   }
   std::sort(assigned.begin(), assigned.end());
-  state_ = State::kStable;
   last_heartbeat_ = now();
   arm_heartbeat(config_.heartbeat_interval_ms);
-  // With the cooperative protocol, the partitions that we just revoked need a second rebalance to be reassigned.
-  bool revoked = false;
-  for (const auto& tp : owned_) revoked |= !std::binary_search(assigned.begin(), assigned.end(), tp);
-  const bool again = cooperative() && revoked;
-  owned_ = assigned;
+  owned_ = std::move(assigned);
+
+  // Only the cooperative protocol revokes partitions here. A second rebalance then gives them to their next owner.
+  std::vector<TopicPartition> revoked;
+  std::ranges::set_difference(consuming_, owned_, std::back_inserter(revoked));
+  if (revoked.empty()) return adopt_assignment();
+  rejoin_needed_ = true;
+  revoke(std::move(revoked), [this] { generation_ < 0 ? join() : adopt_assignment(); });
+}
+
+void GroupMember::adopt_assignment() {
+  state_ = State::kStable;
+  consuming_ = owned_;
   const auto alive = lifetime_.token();
   callbacks_.assigned(owned_);
   if (alive.expired()) return;
-  if (again || rejoin_needed_) return rejoin(again ? "need to revoke partitions and re-join" : "changes while joining");
+  if (rejoin_needed_) return rejoin("partitions were revoked, or the subscription changed while joining");
   on_metadata();  // the metadata may have changed since the assignment was computed
 }
 
@@ -350,7 +361,7 @@ void GroupMember::arm_heartbeat(int32_t delay_ms) {
 }
 
 void GroupMember::heartbeat() {
-  if (state_ != State::kStable) return;
+  if (!sends_heartbeats()) return;
   arm_heartbeat(config_.heartbeat_interval_ms);
   if (heartbeat_running_) {
     // After a session timeout without a heartbeat response, disconnect and rediscover the coordinator.
@@ -364,7 +375,7 @@ void GroupMember::heartbeat() {
   }
   heartbeat_running_ = true;
   with_coordinator([this, round = epoch_](BrokerId node) {
-    if (round != epoch_ || state_ != State::kStable) {
+    if (round != epoch_ || !sends_heartbeats()) {
       heartbeat_running_ = false;
       return;
     }
@@ -377,41 +388,38 @@ void GroupMember::heartbeat() {
         node, std::move(request), {},
         lifetime_.guard([this, round](Result<kafka::HeartbeatResponse> response, int16_t) {
           heartbeat_running_ = false;
-          if (round != epoch_ || state_ != State::kStable) return;
+          if (round != epoch_ || !sends_heartbeats()) return;
           if (!response) return mark_coordinator_unknown();
-          if (response->error_code == ErrorCode::kNone) {
-            last_heartbeat_ = now();
-          } else if (!on_group_error(response->error_code)) {
-            fail(response->error_code);
-          }
+          const ErrorCode code = response->error_code;
+          if (code == ErrorCode::kNone || code == ErrorCode::kRebalanceInProgress) last_heartbeat_ = now();
+          if (code != ErrorCode::kNone && !on_group_error(code)) fail(code);
         }));
   });
 }
 
 bool GroupMember::on_group_error(ErrorCode code) {
-  const bool joining = state_ == State::kJoining || state_ == State::kSyncing;
   switch (code) {
     case ErrorCode::kCoordinatorLoadInProgress:
-      if (joining) retry_join();
+      if (joining()) retry_join();
       return true;
     case ErrorCode::kCoordinatorNotAvailable:
     case ErrorCode::kNotCoordinator:
       mark_coordinator_unknown();
-      if (joining) retry_join();
+      if (joining()) retry_join();
       return true;
     case ErrorCode::kUnknownMemberId:
       member_id_.clear();  // also that of a static member, which would be rejected for ever
       [[fallthrough]];
     case ErrorCode::kIllegalGeneration:
       reset_membership();
-      if (joining) {
+      if (joining()) {
         retry_join();
       } else {
         rejoin("the member is no longer known");
       }
       return true;
     case ErrorCode::kRebalanceInProgress:
-      if (joining) {
+      if (joining()) {
         retry_join();
       } else {
         rejoin("group is already rebalancing");
@@ -489,6 +497,9 @@ void GroupMember::fetch_committed(std::vector<TopicPartition> partitions,
 void GroupMember::commit(Offsets offsets, std::function<void(Commit)> done) {
   if (offsets.empty()) return done(Commit::kDone);
   with_coordinator([this, offsets = std::move(offsets), done = std::move(done)](BrokerId node) {
+    // A member that has dropped out must not overwrite the offsets of the partitions' next owner.
+    if (state_ != State::kIdle && generation_ < 0) return done(Commit::kRejected);
+
     kafka::OffsetCommitRequest request;
     request.group_id = config_.group_id;
     request.generation_id = generation_;

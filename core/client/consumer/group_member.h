@@ -35,8 +35,9 @@ struct GroupConfig {
 class GroupMember {
  public:
   struct Callbacks {
-    // Called before partitions are revoked. It commits the consumed offsets and then calls its argument.
-    std::function<void(std::function<void()>)> before_rebalance;
+    // Called whenever the member gives up partitions, and before each rebalance even if it keeps them all. It stops
+    // consuming these partitions, commits, and then calls `then`. The member sends heartbeats meanwhile.
+    std::function<void(const std::vector<TopicPartition>&, std::function<void()> then)> revoke;
     std::function<void(const std::vector<TopicPartition>&)> assigned;  // receives the complete new assignment
     // `code` is kNone if the client detected the failure itself.
     std::function<void(std::string exception, std::string message, kafka::ErrorCode code)> failed;
@@ -64,18 +65,20 @@ class GroupMember {
   std::optional<Wait> join_wait() const;  // nullopt unless the member is joining
 
  private:
-  enum class State : uint8_t { kIdle, kPreparing, kJoining, kSyncing, kStable, kLeaving };
+  enum class State : uint8_t { kIdle, kRevoking, kBackingOff, kJoining, kSyncing, kStable, kLeaving };
 
   void with_coordinator(std::function<void(BrokerId)> fn);
   void find_coordinator();
   void mark_coordinator_unknown();
   void rejoin(const char* reason);
+  void revoke(std::vector<TopicPartition> partitions, std::function<void()> then);
   void join();
   void on_join(Result<kafka::JoinGroupResponse> response);
   void sync(std::string protocol, std::vector<kafka::SyncGroupRequest::SyncGroupRequestAssignment> assignments);
   void lead(const kafka::JoinGroupResponse& response);
   void assign(const kafka::JoinGroupResponse& response, std::vector<GroupMemberInfo> members, Strategy strategy);
   void on_sync(Result<kafka::SyncGroupResponse> response);
+  void adopt_assignment();
   void heartbeat();
   void arm_heartbeat(int32_t delay_ms);
   bool on_group_error(kafka::ErrorCode code);  // returns true if the error was handled
@@ -83,6 +86,10 @@ class GroupMember {
   void retry_join();
   void reset_membership();
   bool cooperative() const;
+  bool joining() const {
+    return state_ == State::kBackingOff || state_ == State::kJoining || state_ == State::kSyncing;
+  }
+  bool sends_heartbeats() const { return generation_ >= 0 && (state_ == State::kStable || state_ == State::kRevoking); }
   void fail(kafka::ErrorCode code);
   TimePoint now() const { return client_.executor().now().mono; }
 
@@ -100,7 +107,8 @@ class GroupMember {
   std::set<std::string> topics_;
   std::string member_id_;
   int32_t generation_ = -1;
-  std::vector<TopicPartition> owned_;
+  std::vector<TopicPartition> owned_;      // the last assignment, which the sticky assignors need after its revocation
+  std::vector<TopicPartition> consuming_;  // assigned and not yet revoked
   bool leader_ = false;
   bool rejoin_needed_ = false;
   std::map<std::string, int32_t> assigned_from_;  // leader only: the partition counts used for the assignment

@@ -14,11 +14,20 @@
 #include "core/kafka/message/heartbeat.h"
 #include "core/kafka/message/leave_group.h"
 #include "core/kafka/message/list_offsets.h"
+#include "core/kafka/record/builder.h"
 #include "tests/unit/core/client/fake_broker.h"
 
 namespace kz::client::test {
 
 using kafka::ErrorCode;
+
+inline Slice batch_of(Offset base, const std::vector<std::string>& values, kafka::Codec codec = kafka::Codec::kNone) {
+  kafka::BatchBuilder b({.codec = codec, .base_offset = base});
+  for (const auto& v : values) b.append(1, std::nullopt, as_bytes(v));
+  auto bytes = b.build();
+  REQUIRE(bytes);
+  return *bytes;
+}
 
 struct ConsumerFixture {
   FakeExecutor executor;

@@ -17,15 +17,8 @@ namespace kz::client {
 namespace {
 
 using kafka::ErrorCode;
+using test::batch_of;
 using test::ConsumerFixture;
-
-Slice batch_of(Offset base, const std::vector<std::string>& values, kafka::Codec codec = kafka::Codec::kNone) {
-  kafka::BatchBuilder b({.codec = codec, .base_offset = base});
-  for (const auto& v : values) b.append(1, std::nullopt, as_bytes(v));
-  auto bytes = b.build();
-  REQUIRE(bytes);
-  return *bytes;
-}
 
 TEST_CASE("a single consumer joins, starts at the committed or reset offset, commits and leaves") {
   ConsumerFixture f({.reset = OffsetReset::kEarliest});

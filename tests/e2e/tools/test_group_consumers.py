@@ -1,0 +1,79 @@
+"""The tools that consume in a group: each record is written out once, and only what was written out is committed."""
+
+import concurrent.futures
+import subprocess
+import time
+
+import pytest
+
+import kzlib
+
+TOOLS = ["console-consumer", "consume"]
+
+
+def fill(dev, topic, records, partitions=1):
+    """Creates a topic. Returns its values, which have 100 bytes each."""
+    dev.create_topic(topic, partitions)
+    values = [f"{i:0100}" for i in range(records)]
+    keyed = "".join(f"{i}\t{value}\n" for i, value in enumerate(values))
+    dev.tool("console-producer", "--topic", topic, "--property", "parse.key=true", input=keyed, check=0)
+    return values
+
+
+def member(dev, tool, topic, *options):
+    """Returns the command line of a member of the group that has the topic's name."""
+    selection = [topic] if tool == "consume" else ["--topic", topic, "--from-beginning"]
+    return [str(dev.kz), tool, "--bootstrap-server", dev.bootstrap, "--group", topic, *selection, *options]
+
+
+def describe_group(dev, group, *options):
+    """Returns the cells of the group's rows."""
+    table = dev.tool("consumer-groups", "--describe", "--group", group, *options).stdout
+    return [line.split() for line in table.splitlines() if line.startswith(group)]
+
+
+def committed(dev, topic):
+    return sum(int(row[3]) for row in describe_group(dev, topic) if row[3].isdigit())
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "assignor, partitions", [("RangeAssignor", 1), ("RangeAssignor", 2), ("CooperativeStickyAssignor", 2)]
+)
+@pytest.mark.parametrize("tool", TOOLS)
+def test_a_slow_reader_gets_no_record_twice_in_a_rebalance(dev, topic, tmp_path, tool, assignor, partitions):
+    values = fill(dev, topic, 20000, partitions)
+
+    def start(client_id):
+        """The range assignor gives a single partition to the member with the lower client ID."""
+        config = tmp_path / f"{client_id}.properties"
+        config.write_text(
+            f"client.id={client_id}\nheartbeat.interval.ms=100\nauto.commit.interval.ms=100\n"
+            f"partition.assignment.strategy=org.apache.kafka.clients.consumer.{assignor}\n"
+        )
+        option = "--command-config" if tool == "consume" else "--consumer.config"
+        return subprocess.Popen(member(dev, tool, topic, option, config), stdout=subprocess.PIPE, text=True)
+
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        members = [start("a")]
+        try:
+            lines = [members[0].stdout.readline()]
+            members.append(start("b"))
+            second = pool.submit(members[1].stdout.readlines)
+            kzlib.wait_for(
+                "the second member",
+                lambda: members[1].poll() is not None or len(describe_group(dev, topic, "--members")) == 2,
+            )
+            time.sleep(0.5)  # the slow reader: several heartbeats pass while the pipe is full
+            first = pool.submit(members[0].stdout.readlines)
+            if tool == "consume":
+                assert [process.wait(kzlib.LIMIT) for process in members] == [0, 0]
+            kzlib.wait_for("the last commit", lambda: committed(dev, topic) == len(values))
+        finally:
+            for process in members:
+                process.kill()
+                process.wait()
+        lines += first.result() + second.result()
+
+    assert len(lines) == len(values)
+    assert {line.strip() for line in lines} == set(values)

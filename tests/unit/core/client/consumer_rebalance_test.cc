@@ -1,0 +1,111 @@
+// Consumer and GroupMember: the order of revocation and commit, and the coordinator's errors.
+// Rules: ConsumerCoordinator.java @ 3.9.1; KIP-429.
+#include <doctest/doctest.h>
+
+#include "tests/unit/core/client/consumer_fixture.h"
+
+namespace kz::client {
+namespace {
+
+using kafka::ErrorCode;
+using test::batch_of;
+using test::ConsumerFixture;
+
+// A member that has fetched three records of t-1, and whose application finishes a revocation only when it is told to.
+struct SlowMember : ConsumerFixture {
+  std::vector<std::vector<TopicPartition>> revoked;
+  std::function<void()> resume;
+
+  explicit SlowMember(Strategy strategy = Strategy::kRange)
+      : ConsumerFixture({.group = {.strategies = {strategy}}, .reset = OffsetReset::kEarliest}) {
+    auto_release = false;
+    data[{1, 0}] = batch_of(0, {"a", "b", "c"});
+    consumer->set_revocation_listener([this](const std::vector<TopicPartition>& list, std::function<void()> then) {
+      if (list.empty()) return then();
+      revoked.push_back(list);
+      resume = std::move(then);
+    });
+    consumer->subscribe({"t"});
+    executor.advance(ms(500));
+    REQUIRE(read.size() == 3);
+  }
+
+  void on_next_heartbeat(ErrorCode code) {
+    heartbeat_error = code;
+    executor.advance(ms(3000));
+  }
+
+  void finish_revocation(Offset written) {
+    consumer->release({"t", 1}, data[{1, 0}].size(), written);
+    REQUIRE(resume != nullptr);
+    std::exchange(resume, nullptr)();
+    executor.advance(ms(500));
+  }
+
+  void assign_only(std::string topic, int32_t partition) {
+    brokers.on<kafka::SyncGroupRequest, kafka::SyncGroupResponse>([=](const auto&, int16_t) {
+      kafka::ConsumerProtocolAssignment assignment;
+      assignment.assigned_partitions.push_back({topic, {partition}});
+      kafka::SyncGroupResponse response;
+      response.assignment = kafka::encode_assignment(assignment);
+      return response;
+    });
+  }
+};
+
+TEST_CASE("a rebalance waits for the application, with heartbeats, and commits what it wrote meanwhile") {
+  SlowMember f;
+  f.on_next_heartbeat(ErrorCode::kRebalanceInProgress);
+  CHECK(f.revoked == std::vector<std::vector<TopicPartition>>{{{"t", 0}, {"t", 1}}});
+  CHECK_FALSE(f.consumer->stable());
+
+  const int heartbeats = f.heartbeats;
+  for (int i = 0; i < 20; ++i) f.on_next_heartbeat(ErrorCode::kRebalanceInProgress);
+  CHECK(f.heartbeats == heartbeats + 20);
+  CHECK(f.joins == 1);
+
+  f.finish_revocation(2);
+  CHECK(f.committed[1] == 2);
+  CHECK(f.joins == 2);
+  CHECK(f.consumer->stable());
+}
+
+TEST_CASE("a cooperative member commits a partition before it gives it up") {
+  SlowMember f(Strategy::kCooperativeSticky);
+  f.assign_only("t", 0);
+  f.on_next_heartbeat(ErrorCode::kRebalanceInProgress);
+  CHECK(f.revoked == std::vector<std::vector<TopicPartition>>{{{"t", 1}}});
+  CHECK(f.joins == 2);
+
+  f.finish_revocation(2);
+  CHECK(f.committed[1] == 2);
+  CHECK(f.joins == 3);
+  CHECK(f.consumer->assignment() == std::vector<TopicPartition>{{"t", 0}});
+}
+
+TEST_CASE("a member that has dropped out revokes all partitions and commits nothing") {
+  for (const Strategy strategy : {Strategy::kRange, Strategy::kCooperativeSticky}) {
+    SlowMember f(strategy);
+    f.on_next_heartbeat(ErrorCode::kUnknownMemberId);
+    CHECK(f.revoked == std::vector<std::vector<TopicPartition>>{{{"t", 0}, {"t", 1}}});
+
+    f.committed[1] = 3;  // by the next owner
+    f.finish_revocation(2);
+    CHECK(f.committed[1] == 3);
+    CHECK(f.consumer->position({"t", 1}) == 3);
+  }
+}
+
+TEST_CASE("a close during a revocation commits, and revokes each partition once") {
+  SlowMember f;
+  f.on_next_heartbeat(ErrorCode::kRebalanceInProgress);
+  f.consumer->release({"t", 1}, 0, 2);
+  f.consumer->close([] {});
+  f.finish_revocation(-1);
+  CHECK(f.committed[1] == 2);
+  CHECK(f.revoked.size() == 1);
+  CHECK(f.leaves == 1);
+}
+
+}  // namespace
+}  // namespace kz::client
