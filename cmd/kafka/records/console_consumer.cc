@@ -289,8 +289,12 @@ int run_consumer(const Invocation& invocation, const Parsed& parsed) {
                   "--consumer --topic " + plan.topic.value_or("TOPIC") + " --group " +
                       shell_quote_for_display(group->value_or("*")),
                   strict_exit(invocation) ? 1 : 0);
-  const int status = printer.run();
+  int status = printer.run();
   source.stop();
+  if (const auto commit = source.last_commit(); !commit) {
+    logger().error("{}", commit.error().text());
+    if (strict_exit(invocation)) status = 1;
+  }
   std::fprintf(stderr, "Processed a total of %lld messages\n", static_cast<long long>(printer.count()));
   if (plan.systest) std::puts("shutdown_complete");
   return status_at_end(status);

@@ -113,7 +113,10 @@ Done consume_in_group(Tool& tool, const std::vector<std::string>& topics, const 
     }
   }
   source.stop();
-  return result;
+  KZ_RETURN_IF_ERROR(result);
+  if (const auto commit = source.last_commit(); !commit)
+    return std::unexpected(message_only_error(commit.error().text()));
+  return {};
 }
 
 }  // namespace kz::cmd

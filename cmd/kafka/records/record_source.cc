@@ -48,6 +48,7 @@ void RecordSource::stop(const std::function<void(const GroupChange&)>& on_change
     consumer_->close([this] {
       std::lock_guard lock(mutex_);
       closed_ = true;
+      close_error_ = consumer_->close_error();
       arrived_.notify_one();
     });
   });
@@ -63,6 +64,12 @@ void RecordSource::stop(const std::function<void(const GroupChange&)>& on_change
   }
   lock.unlock();
   runtime().on_reactor([&] { consumer_.reset(); });
+}
+
+Fallible<void> RecordSource::last_commit() const {
+  if (close_error_ == kafka::ErrorCode::kNone) return {};
+  return failure("The offset commit failed with " + std::string(kafka::error_name(close_error_)) +
+                 ". The group will get the records since its last commit again.");
 }
 
 RecordSource::PollStatus RecordSource::next(client::FetchedChunk& chunk, client::ConsumerFailure& failure,

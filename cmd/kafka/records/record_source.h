@@ -65,6 +65,8 @@ class RecordSource {
   // Commits if auto-commit is enabled, leaves the group and destroys the consumer. Rebalance events that occur
   // meanwhile go to `on_change`.
   void stop(const std::function<void(const GroupChange&)>& on_change = {});
+  // After stop(): fails if the last automatic commit has failed.
+  Fallible<void> last_commit() const;
 
   std::map<BrokerId, client::NodeTraffic> traffic();
 
@@ -92,6 +94,7 @@ class RecordSource {
   std::optional<client::ConsumerFailure> failure_;
   PeerProblem wrong_peer_;
   bool closed_ = false;
+  kafka::ErrorCode close_error_ = kafka::ErrorCode::kNone;
   ClientSession session_;
   std::unique_ptr<client::Consumer> consumer_;
 };

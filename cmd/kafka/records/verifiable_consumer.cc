@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "cmd/cli/command_line.h"
+#include "cmd/kafka/common/command_context.h"
 #include "cmd/kafka/common/plain_error.h"
 #include "cmd/kafka/records/client_setup.h"
 #include "cmd/kafka/records/record_source.h"
@@ -249,6 +250,10 @@ int run_verifiable_consumer(const Invocation& invocation, const Parsed& parsed) 
   int status = printer.run();
   source.stop([&](const RecordSource::GroupChange& change) { printer.print_event(change); });
   printer.end();
+  if (const auto commit = source.last_commit(); !commit) {
+    log::Logger("org.apache.kafka.tools.VerifiableConsumer").error("{}", commit.error().text());
+    if (strict_exit(invocation)) status = 1;
+  }
   status = finish_output(out, status);
   return status_at_end(status);
 }

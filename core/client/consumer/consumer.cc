@@ -11,8 +11,10 @@ using kafka::ErrorCode;
 
 namespace {
 
-// Limits how long an unresponsive coordinator can delay a rebalance or shutdown.
+// Limits how long an unresponsive coordinator can delay the application or the shutdown.
 constexpr Duration kCoordinatorWaitMax = ms(5000);
+// A coordinator soon learns of a new topic. If it still does not know the topic after this time, the topic was deleted.
+constexpr Duration kUnknownTopicWaitMax = ms(1000);
 
 }  // namespace
 
@@ -382,10 +384,13 @@ void Consumer::close(std::function<void()> done) {
     client_.executor().post(done);
   };
   closing_ = true;
-  if (!group_ || failed_ || partitions_.empty()) return leave();
+  if (!group_ || partitions_.empty()) return leave();
   stop_consuming(assignment(), [this, leave] {
     if (!config_.auto_commit) return leave();
-    commit_last(now() + kCoordinatorWaitMax, leave);
+    commit_with_retries(now() + kCoordinatorWaitMax, [this, leave](ErrorCode error) {
+      close_error_ = error;
+      leave();
+    });
   });
 }
 
@@ -397,7 +402,14 @@ void Consumer::revoke(const std::vector<TopicPartition>& list, std::function<voi
   };
   stop_consuming(list, [this, remove] {
     if (!config_.auto_commit) return remove();
-    commit_last(now() + kCoordinatorWaitMax, remove);
+    // The member cannot rejoin without its coordinator either, so it gains nothing by giving up early.
+    commit_with_retries(now() + ms(config_.group.rebalance_timeout_ms), [this, remove](ErrorCode error) {
+      if (error != ErrorCode::kNone) {
+        log_.error("The commit before a rebalance failed with {}, so group {} may get some records again",
+                   kafka::error_name(error), config_.group.group_id);
+      }
+      remove();
+    });
   });
 }
 
@@ -409,35 +421,35 @@ void Consumer::stop_consuming(std::vector<TopicPartition> list, std::function<vo
   on_revocation_(list, lifetime_.guard(std::move(then)));
 }
 
-// Retries while the coordinator is moving. Without this commit, the next owner would consume the records again.
-void Consumer::commit_last(TimePoint until, std::function<void()> then) {
-  commit(until, [this, until, then = std::move(then)](GroupMember::Commit outcome) {
+void Consumer::commit_with_retries(TimePoint until, std::function<void(ErrorCode)> done) {
+  commit(until, [this, until, done = std::move(done)](GroupMember::Commit outcome) {
     const Duration pause = ms(config_.retry_backoff_ms);
-    if (outcome != GroupMember::Commit::kNotYet || now() + pause >= until) return then();
-    client_.executor().after(pause, lifetime_.guard([this, until, then] { commit_last(until, then); }));
+    const bool unknown_topic = outcome.error == ErrorCode::kUnknownTopicOrPartition;
+    const TimePoint deadline = unknown_topic ? std::min(until, now() + kUnknownTopicWaitMax) : until;
+    if (!outcome.retriable || now() + pause >= deadline) return done(outcome.error);
+    client_.executor().after(pause, lifetime_.guard([this, deadline, done] { commit_with_retries(deadline, done); }));
   });
 }
 
 void Consumer::commit_released(std::function<void(bool)> done) {
-  commit(now() + kCoordinatorWaitMax,
-         [done = std::move(done)](GroupMember::Commit outcome) { done(outcome == GroupMember::Commit::kDone); });
+  commit_with_retries(now() + kCoordinatorWaitMax,
+                      [done = std::move(done)](ErrorCode error) { done(error == ErrorCode::kNone); });
 }
 
 void Consumer::commit(TimePoint until, std::function<void(GroupMember::Commit)> done) {
-  using enum GroupMember::Commit;
   GroupMember::Offsets offsets;
   for (const auto& [tp, p] : partitions_) {
     // After an offset reset, the new offset may be lower than the committed one.
     if (p.consumed >= 0 && p.consumed != p.committed) offsets[tp] = p.consumed;
   }
-  if (!group_ || offsets.empty()) return done(kDone);
+  if (!group_ || offsets.empty()) return done({});
   auto once = std::make_shared<std::function<void(GroupMember::Commit)>>(std::move(done));
   const auto finish = [once](GroupMember::Commit outcome) {
     if (auto fn = std::exchange(*once, nullptr)) fn(outcome);
   };
-  client_.executor().at(until, lifetime_.guard([finish] { finish(kNotYet); }));
+  client_.executor().at(until, lifetime_.guard([finish] { finish({ErrorCode::kRequestTimedOut, true}); }));
   group_->commit(offsets, [this, offsets, finish](GroupMember::Commit outcome) {
-    if (outcome == kDone) {
+    if (outcome.error == ErrorCode::kNone) {
       for (const auto& [tp, offset] : offsets) {
         if (auto it = partitions_.find(tp); it != partitions_.end()) it->second.committed = offset;
       }
@@ -451,7 +463,7 @@ void Consumer::arm_auto_commit() {
   commit_timer_ = client_.executor().after(ms(config_.auto_commit_interval_ms), [this] {
     commit_timer_ = 0;
     if (closing_) return;
-    if (!subscribed_ || group_->stable()) commit_released([](bool) {});
+    if (!subscribed_ || group_->stable()) commit(now() + kCoordinatorWaitMax, [](GroupMember::Commit) {});
     arm_auto_commit();
   });
 }

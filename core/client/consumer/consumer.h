@@ -79,10 +79,12 @@ class Consumer {
   // Reports that a chunk of `bytes` bytes has been processed. The records before offset `next` may now be committed.
   // With a `next` of -1, the offset to commit stays as it is.
   void release(const TopicPartition& tp, size_t bytes, Offset next);
-  // Commits the released offsets. `done` receives false if the commit failed, and the caller may retry.
+  // Commits the released offsets. Retries for a few seconds, and then `done` receives false if the commit failed.
   void commit_released(std::function<void(bool)> done);
   // Commits the released offsets if auto-commit is enabled, leaves the group, and calls `done`.
   void close(std::function<void()> done);
+  // After close(): why its commit failed, or kNone. After a failure, the group gets released records again.
+  kafka::ErrorCode close_error() const { return close_error_; }
 
   std::vector<TopicPartition> assignment() const;
   // Whether the group's assignment is in effect, and no rebalance is in progress.
@@ -119,7 +121,7 @@ class Consumer {
   void reset(const TopicPartition& tp, Partition& p);
   void revoke(const std::vector<TopicPartition>& partitions, std::function<void()> then);
   void stop_consuming(std::vector<TopicPartition> partitions, std::function<void()> then);
-  void commit_last(TimePoint until, std::function<void()> then);
+  void commit_with_retries(TimePoint until, std::function<void(kafka::ErrorCode)> done);
   void commit(TimePoint until, std::function<void(GroupMember::Commit)> done);
   void arm_auto_commit();
   void fail(std::string exception, std::string message, kafka::ErrorCode code = kafka::ErrorCode::kNone);
@@ -143,6 +145,7 @@ class Consumer {
   std::map<BrokerId, bool> fetching_;
   size_t buffered_ = 0;
   bool closing_ = false;
+  kafka::ErrorCode close_error_ = kafka::ErrorCode::kNone;
   bool failed_ = false;
   bool missing_partition_logged_ = false;  // the warning about a nonexistent partition has been logged
   bool new_topic_logged_ = false;

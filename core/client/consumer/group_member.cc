@@ -495,10 +495,12 @@ void GroupMember::fetch_committed(std::vector<TopicPartition> partitions,
 }
 
 void GroupMember::commit(Offsets offsets, std::function<void(Commit)> done) {
-  if (offsets.empty()) return done(Commit::kDone);
+  if (offsets.empty()) return done({});
   with_coordinator([this, offsets = std::move(offsets), done = std::move(done)](BrokerId node) {
     // A member that has dropped out must not overwrite the offsets of the partitions' next owner.
-    if (state_ != State::kIdle && generation_ < 0) return done(Commit::kRejected);
+    if (state_ != State::kIdle && generation_ < 0) return done({ErrorCode::kUnknownMemberId});
+    // The request would wait behind JoinGroup, and arrive with an old generation.
+    if (joining()) return done({ErrorCode::kRebalanceInProgress, true});
 
     kafka::OffsetCommitRequest request;
     request.group_id = config_.group_id;
@@ -516,7 +518,7 @@ void GroupMember::commit(Offsets offsets, std::function<void(Commit)> done) {
           if (alive.expired()) return;
           if (!response) {
             mark_coordinator_unknown();
-            return done(Commit::kNotYet);
+            return done({ErrorCode::kCoordinatorNotAvailable, true});
           }
           ErrorCode error = ErrorCode::kNone;
           for (const auto& t : response->topics) {
@@ -524,14 +526,14 @@ void GroupMember::commit(Offsets offsets, std::function<void(Commit)> done) {
               if (p.error_code != ErrorCode::kNone) error = p.error_code;
             }
           }
-          if (error == ErrorCode::kNone) return done(Commit::kDone);
+          if (error == ErrorCode::kNone) return done({});
           log_.warn("Offset commit failed: {}", kafka::error_message(error));
           const bool gone = error == ErrorCode::kNotCoordinator || error == ErrorCode::kCoordinatorNotAvailable ||
                             error == ErrorCode::kRequestTimedOut;
           if (gone) mark_coordinator_unknown();
-          if (gone || error == ErrorCode::kCoordinatorLoadInProgress) return done(Commit::kNotYet);
+          if (kafka::error_retriable(error)) return done({error, true});
           if (state_ == State::kStable) on_group_error(error);
-          if (!alive.expired()) done(Commit::kRejected);
+          if (!alive.expired()) done({error});
         });
   });
 }

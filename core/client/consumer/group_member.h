@@ -52,8 +52,10 @@ class GroupMember {
   using Offsets = std::map<TopicPartition, Offset>;
   // Fetches the committed offsets, with -1 for a partition that has none. nullopt means that the caller should retry.
   void fetch_committed(std::vector<TopicPartition> partitions, std::function<void(std::optional<Offsets>)> done);
-  // kNotYet is retriable: the coordinator is moving, loading or unreachable.
-  enum class Commit : uint8_t { kDone, kRejected, kNotYet };
+  struct Commit {
+    kafka::ErrorCode error = kafka::ErrorCode::kNone;
+    bool retriable = false;  // for example, the coordinator is moving, loading or unreachable
+  };
   void commit(Offsets offsets, std::function<void(Commit)> done);
   // Leaves the group. Waits for the coordinator until `until`, or for one second if that is longer.
   void leave(TimePoint until, std::function<void()> done);

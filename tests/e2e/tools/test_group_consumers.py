@@ -77,3 +77,12 @@ def test_a_slow_reader_gets_no_record_twice_in_a_rebalance(dev, topic, tmp_path,
 
     assert len(lines) == len(values)
     assert {line.strip() for line in lines} == set(values)
+
+
+def test_a_rejected_commit_is_a_failure(own_dev, topic):
+    fill(own_dev, topic, 3)
+    fault = "--api", "offset-commit", "--error", "GROUP_AUTHORIZATION_FAILED"
+    kzlib.run(own_dev.kz, "dev", "fault", "add", *fault, "--data-dir", own_dev.data, check=0)
+    for tool in TOOLS:
+        failed = kzlib.run(*member(own_dev, tool, topic, "--max-messages", "3"), check=1)
+        assert "The offset commit failed with GROUP_AUTHORIZATION_FAILED" in failed.stderr

@@ -46,6 +46,7 @@ struct ConsumerFixture {
   std::vector<int8_t> isolation;
   int joins = 0, leaves = 0, heartbeats = 0;
   ErrorCode heartbeat_error = ErrorCode::kNone;
+  std::function<ErrorCode()> commit_error = [] { return ErrorCode::kNone; };  // called for each request
   bool auto_release = true;
   bool others_join = true;
   ConnId joined_by = 0, left_by = 0;
@@ -132,13 +133,14 @@ struct ConsumerFixture {
         });
     brokers.on<kafka::OffsetCommitRequest, kafka::OffsetCommitResponse>(
         [this](const kafka::OffsetCommitRequest& r, int16_t) {
+          const ErrorCode error = commit_error();
           kafka::OffsetCommitResponse response;
           for (const auto& t : r.topics) {
             auto& out = response.topics.emplace_back();
             out.name = t.name;
             for (const auto& p : t.partitions) {
-              committed[p.partition_index] = p.committed_offset;
-              out.partitions.push_back({p.partition_index, ErrorCode::kNone});
+              if (error == ErrorCode::kNone) committed[p.partition_index] = p.committed_offset;
+              out.partitions.push_back({p.partition_index, error});
             }
           }
           return response;

@@ -107,5 +107,85 @@ TEST_CASE("a close during a revocation commits, and revokes each partition once"
   CHECK(f.leaves == 1);
 }
 
+TEST_CASE("the commit before a rebalance outlasts a failover of the coordinator") {
+  SlowMember f;
+  f.on_next_heartbeat(ErrorCode::kRebalanceInProgress);
+  f.commit_error = [] { return ErrorCode::kCoordinatorLoadInProgress; };
+  f.finish_revocation(2);
+  f.executor.advance(ms(20000));
+  CHECK(f.joins == 1);
+
+  f.commit_error = [] { return ErrorCode::kNone; };
+  f.executor.advance(ms(500));
+  CHECK(f.committed[1] == 2);
+  CHECK(f.joins == 2);
+}
+
+TEST_CASE("the commit of a deleted topic delays a rebalance only briefly") {
+  SlowMember f;
+  f.on_next_heartbeat(ErrorCode::kRebalanceInProgress);
+  f.commit_error = [] { return ErrorCode::kUnknownTopicOrPartition; };
+  f.finish_revocation(2);
+  f.executor.advance(ms(1000));
+  CHECK(f.joins == 2);
+}
+
+TEST_CASE("a manual commit is retried after a retriable error") {
+  for (const ErrorCode code : {ErrorCode::kNotCoordinator, ErrorCode::kUnknownTopicOrPartition}) {
+    SlowMember f;
+    f.commit_error = [next = code]() mutable { return std::exchange(next, ErrorCode::kNone); };
+    f.consumer->release({"t", 1}, 0, 2);
+    bool committed = false;
+    f.consumer->commit_released([&](bool ok) { committed = ok; });
+    f.executor.advance(ms(500));
+    CHECK(committed);
+  }
+}
+
+TEST_CASE("a commit during a cooperative rebalance waits for the new generation") {
+  SlowMember f(Strategy::kCooperativeSticky);
+  f.others_join = false;
+  f.on_next_heartbeat(ErrorCode::kRebalanceInProgress);
+  REQUIRE(f.joins == 2);
+  const auto join = f.brokers.last_request;
+
+  f.consumer->release({"t", 1}, 0, 2);
+  f.consumer->commit_released([](bool) {});
+  f.executor.advance(ms(500));
+  CHECK(f.committed[1] == 0);
+
+  kafka::JoinGroupResponse response;
+  response.generation_id = 2;
+  response.protocol_type = "consumer";
+  response.protocol_name = "cooperative-sticky";
+  response.member_id = "m1";
+  f.assign_only("t", 1);
+  f.brokers.reply(join.conn, join.id, join.version, response);
+  f.executor.advance(ms(500));
+  CHECK(f.committed[1] == 2);
+}
+
+TEST_CASE("close reports a rejected commit") {
+  SlowMember f;
+  f.commit_error = [] { return ErrorCode::kGroupAuthorizationFailed; };
+  f.consumer->close([] {});
+  f.finish_revocation(2);
+  CHECK(f.consumer->close_error() == ErrorCode::kGroupAuthorizationFailed);
+  CHECK(f.leaves == 1);
+}
+
+TEST_CASE("a consumer that has failed still commits what was written out") {
+  ConsumerFixture f({.reset = OffsetReset::kEarliest});
+  f.data[{0, 0}] = batch_of(0, {"a"});
+  f.fetch_errors[1] = ErrorCode::kTopicAuthorizationFailed;
+  f.consumer->subscribe({"t"});
+  f.executor.advance(ms(500));
+  REQUIRE(f.failures.size() == 1);
+  REQUIRE(f.read.size() == 1);
+  f.consumer->close([] {});
+  f.executor.advance(ms(500));
+  CHECK(f.committed[0] == 1);
+}
+
 }  // namespace
 }  // namespace kz::client
