@@ -1,7 +1,6 @@
 #include "cmd/kafka/records/console_consumer.h"
 
 #include <algorithm>
-#include <cerrno>
 #include <cstdio>
 
 #include "cmd/cli/command_line.h"
@@ -54,7 +53,7 @@ void start_reading(client::Consumer& consumer, client::KafkaClient& kafka, const
 class Printer {
  public:
   // `acl_options` are the `kz acls` options that grant this consumer access, for use in a hint. `failure_status` is the
-  // exit status after a fatal consumer error.
+  // exit status after a fatal consumer error or a failed write.
   Printer(RecordSource& source, MessageFormatter& formatter, const ConsumePlan& plan, bool check_crcs,
           std::string acl_options, int failure_status)
       : source_(source),
@@ -154,8 +153,7 @@ class Printer {
     out_.flush();
     if (!out_.failed()) return status_;
     std::fputs("Unable to write to standard out, closing consumer.\n", stderr);
-    // A closed pipe, as with `| head`, is not a failure.
-    return status_ != 0 || out_.error() == EPIPE ? status_ : failure_status_;
+    return status_ != 0 ? status_ : failure_status_;
   }
 
   RecordSource& source_;

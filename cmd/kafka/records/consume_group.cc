@@ -1,6 +1,7 @@
 #include "cmd/kafka/records/consume_group.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <map>
 #include <utility>
 
@@ -90,8 +91,9 @@ Done consume_in_group(Tool& tool, const std::vector<std::string>& topics, const 
   };
 
   Done result;
-  while (result && printer.count() < limit && end_signal() == 0 && !tool.out.reader_gone()) {
+  while (result && printer.count() < limit && end_signal() == 0 && !tool.out.failed()) {
     if (!follow && reached_ends(source, ends)) break;
+    if (tool.out.reader_gone()) break;
     client::FetchedChunk chunk;
     client::ConsumerFailure failure;
     switch (source.next(chunk, failure, kGroupPollMs)) {
@@ -114,6 +116,11 @@ Done consume_in_group(Tool& tool, const std::vector<std::string>& topics, const 
   }
   source.stop();
   KZ_RETURN_IF_ERROR(result);
+  // finish_output() reports the other write errors. Ctrl-C ends the reader of the pipe too.
+  if (tool.out.error() == EPIPE && end_signal() == 0) {
+    return std::unexpected(
+        message_only_error("Standard output was closed. The group keeps the records that were not written."));
+  }
   if (const auto commit = source.last_commit(); !commit)
     return std::unexpected(message_only_error(commit.error().text()));
   return {};

@@ -1,4 +1,6 @@
 #include <algorithm>
+#include <cerrno>
+#include <cstdio>
 #include <utility>
 
 #include "cmd/cli/command_line.h"
@@ -255,6 +257,10 @@ int run_verifiable_consumer(const Invocation& invocation, const Parsed& parsed) 
     if (strict_exit(invocation)) status = 1;
   }
   status = finish_output(out, status);
+  if (out.error() == EPIPE && strict_exit(invocation)) {
+    std::fputs("Unable to write to standard out, closing consumer.\n", stderr);
+    status = 1;
+  }
   return status_at_end(status);
 }
 

@@ -79,6 +79,28 @@ def test_a_slow_reader_gets_no_record_twice_in_a_rebalance(dev, topic, tmp_path,
     assert {line.strip() for line in lines} == set(values)
 
 
+@pytest.mark.parametrize("tool", [*TOOLS, "verifiable-consumer"])
+def test_a_closed_pipe_is_a_failure_and_the_rest_is_not_committed(dev, topic, tool):
+    fill(dev, topic, 5000)
+    command = member(dev, tool, topic)
+    if tool == "verifiable-consumer":
+        command = [dev.kz, tool, "-b", dev.bootstrap, "--topic", topic, "--group-id", topic, "--verbose"]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as process:
+        next(line for line in process.stdout if "0" * 100 in line)
+        process.stdout.close()
+        assert process.wait(kzlib.LIMIT) == 1
+        assert "standard out" in process.stderr.read().lower()
+    assert committed(dev, topic) < 1000  # the pipe holds 64 KiB
+
+
+def test_a_full_disk_is_a_failure_and_nothing_is_committed(dev, topic):
+    fill(dev, topic, 3)
+    with open("/dev/full", "w") as full:
+        failed = subprocess.run(member(dev, "consume", topic), stdout=full, stderr=subprocess.PIPE, timeout=kzlib.LIMIT)
+    assert failed.returncode == 1 and b"No space left on device" in failed.stderr
+    assert committed(dev, topic) == 0
+
+
 def test_a_rejected_commit_is_a_failure(own_dev, topic):
     fill(own_dev, topic, 3)
     fault = "--api", "offset-commit", "--error", "GROUP_AUTHORIZATION_FAILED"

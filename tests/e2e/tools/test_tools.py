@@ -190,7 +190,7 @@ def test_closed_pipe_ends_the_consumer(dev, topic):
     )
     assert p.stdout.readline() == b"a\n"
     p.stdout.close()
-    assert p.wait(kzlib.LIMIT) == 0
+    assert p.wait(kzlib.LIMIT) == 1
     assert p.stderr.read().splitlines() == [
         b"Unable to write to standard out, closing consumer.",
         b"Processed a total of 2 messages",
