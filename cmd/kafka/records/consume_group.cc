@@ -34,6 +34,33 @@ bool reached_ends(RecordSource& source, const EndOffsets& ends) {
   return reached;
 }
 
+// Whether the leader has no more records for a partition that the consumer has not fetched up to its end.
+bool stuck_before_an_end(RecordSource& source, const EndOffsets& ends) {
+  bool stuck = false;
+  source.runtime().on_reactor([&] {
+    stuck = std::ranges::any_of(ends, [&](const auto& end) {
+      return source.consumer().drained(end.first) && source.consumer().position(end.first) < end.second;
+    });
+  });
+  return stuck;
+}
+
+// Returns the ends of the available partitions. Reports the others to `left_out`, unless that is null.
+std::expected<EndOffsets, ToolError> end_offsets(Tool& tool, const std::vector<std::string>& topics,
+                                                 const admin::RecordSelection& selection, LeftOut* left_out) {
+  EndOffsets ends;
+  for (const std::string& topic : topics) {
+    admin::ScanOptions from_end{.selection = selection, .start = admin::LogPosition::end(), .skip_unavailable = true};
+    from_end.selection.topic = topic;
+    KZ_TRY(const auto scan, tool.session.run(admin::RecordScan::open, std::move(from_end)));
+    for (const auto& [partition, offset] : scan->start_offsets()) {
+      if (!scan->left_out().contains(partition)) ends[{topic, partition}] = offset;
+    }
+    if (left_out != nullptr) left_out->report(tool, topic, *scan);
+  }
+  return ends;
+}
+
 std::expected<ClientConfig, ToolError> group_client_config(const Parsed& options, bool read_committed) {
   KZ_TRY(ClientConfig config, command_client_config(ClientKind::kConsumer, options));
   config.set("group.id", options.get("group"));
@@ -53,16 +80,8 @@ Done consume_in_group(Tool& tool, const std::vector<std::string>& topics, const 
                       int64_t limit, ContentDecoder& decoder, RecordPrinter& printer, LeftOut& left_out) {
   const admin::RecordSelection& selection = options.selection;
   const bool follow = options.follow;
-  EndOffsets ends;
-  for (const std::string& topic : topics) {
-    admin::ScanOptions from_end{.selection = selection, .start = admin::LogPosition::end(), .skip_unavailable = true};
-    from_end.selection.topic = topic;
-    KZ_TRY(const auto scan, tool.session.run(admin::RecordScan::open, std::move(from_end)));
-    for (const auto& [partition, offset] : scan->start_offsets()) {
-      if (!scan->left_out().contains(partition)) ends[{topic, partition}] = offset;
-    }
-    if (!follow) left_out.report(tool, topic, *scan);  // a consumer that follows reads the partition when it returns
-  }
+  // A consumer that follows reads an unavailable partition when it returns.
+  KZ_TRY(EndOffsets ends, end_offsets(tool, topics, selection, follow ? nullptr : &left_out));
   KZ_TRY(const ClientConfig config, group_client_config(tool.options, selection.read_committed));
   auto setup = consumer_setup(config);
   if (!setup) return std::unexpected(setup.error());
@@ -90,6 +109,16 @@ Done consume_in_group(Tool& tool, const std::vector<std::string>& topics, const 
     return {};
   };
 
+  // A log that was truncated or created again may never reach its former end.
+  const auto lower_ends = [&]() -> Done {
+    if (!stuck_before_an_end(source, ends)) return {};
+    KZ_TRY(const EndOffsets current, end_offsets(tool, topics, selection, nullptr));
+    for (auto& [tp, end] : ends) {
+      if (current.contains(tp)) end = std::min(end, current.at(tp));
+    }
+    return {};
+  };
+
   Done result;
   while (result && printer.count() < limit && end_signal() == 0 && !tool.out.failed()) {
     if (!follow && reached_ends(source, ends)) break;
@@ -111,6 +140,7 @@ Done consume_in_group(Tool& tool, const std::vector<std::string>& topics, const 
         break;
       case RecordSource::PollStatus::kGroupChange:  // not requested from this source
       case RecordSource::PollStatus::kNothing:
+        if (!follow) result = lower_ends();
         break;
     }
   }

@@ -18,8 +18,9 @@ RecordSource::RecordSource(net::ConnectorOptions connector, client::KafkaClientC
   runtime().on_reactor([&] {
     consumer_ = std::make_unique<client::Consumer>(session_.kafka(), consumer);
     consumer_->set_chunk_listener([this](client::FetchedChunk chunk) {
+      const uint64_t generation = consumer_->generation(chunk.tp);
       std::lock_guard lock(mutex_);
-      chunks_.push_back(std::move(chunk));
+      chunks_.push_back({std::move(chunk), generation});
       arrived_.notify_one();
     });
     consumer_->set_failure_listener([this](const client::ConsumerFailure& f) {
@@ -84,7 +85,8 @@ RecordSource::PollStatus RecordSource::next(client::FetchedChunk& chunk, client:
     return PollStatus::kNothing;
   }
   if (!chunks_.empty()) {
-    chunk = std::move(chunks_.front());
+    chunk = std::move(chunks_.front().chunk);
+    taken_generation_[chunk.tp] = chunks_.front().generation;
     chunks_.pop_front();
     return PollStatus::kChunk;
   }
@@ -122,8 +124,9 @@ Fallible<void> RecordSource::read(client::FetchedChunk chunk, client::RecordRead
 
   if (interrupted) {
     chunk.from = taken;
+    const uint64_t generation = taken_generation_[chunk.tp];
     std::lock_guard lock(mutex_);
-    chunks_.push_front(std::move(chunk));
+    chunks_.push_front({std::move(chunk), generation});
     return {};
   }
   if (intact && !stopped) taken = chunk.next;  // includes transaction markers and aborted records at the end
@@ -164,9 +167,9 @@ RecordSource::GroupChange RecordSource::take_change() {
   if (!out.revoked) return out;
 
   const std::set<TopicPartition> revoked(out.partitions.begin(), out.partitions.end());
-  std::erase_if(chunks_, [&](const client::FetchedChunk& chunk) {
-    if (!revoked.contains(chunk.tp)) return false;
-    release(chunk.tp, chunk.records.size(), -1);
+  std::erase_if(chunks_, [&](const QueuedChunk& queued) {
+    if (!revoked.contains(queued.chunk.tp)) return false;
+    release(queued.chunk.tp, queued.chunk.records.size(), -1);
     return true;
   });
   return out;
@@ -201,8 +204,8 @@ std::map<BrokerId, client::NodeTraffic> RecordSource::traffic() {
 }
 
 void RecordSource::release(const TopicPartition& tp, size_t bytes, Offset up_to) {
-  runtime().executor().post([this, tp, bytes, up_to] {
-    if (consumer_) consumer_->release(tp, bytes, up_to);
+  runtime().executor().post([this, tp, bytes, up_to, generation = taken_generation_[tp]] {
+    if (consumer_) consumer_->release(tp, bytes, consumer_->generation(tp) == generation ? up_to : -1);
   });
 }
 

@@ -7,6 +7,7 @@
 #include <condition_variable>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -60,7 +61,7 @@ class RecordSource {
   // After kWrongPeer: the service found at the broker's address, or what the consumer has waited for in vain.
   PeerProblem wrong_peer();
   // Returns `bytes` of a chunk to the fetch budget and allows offsets before `up_to` to be committed. With -1, the
-  // position is unchanged.
+  // position is unchanged. `up_to` is ignored if the position has been reset since next() returned the last chunk.
   void release(const TopicPartition& tp, size_t bytes, Offset up_to);
   // Commits if auto-commit is enabled, leaves the group and destroys the consumer. Rebalance events that occur
   // meanwhile go to `on_change`.
@@ -74,6 +75,11 @@ class RecordSource {
   client::Consumer& consumer() { return *consumer_; }  // use on the reactor only
 
  private:
+  struct QueuedChunk {
+    client::FetchedChunk chunk;
+    uint64_t generation = 0;  // see Consumer::generation()
+  };
+
   void on_assignment(const std::vector<TopicPartition>& partitions);
   void on_revocation(const std::vector<TopicPartition>& partitions, std::function<void()> then);
   void queue_change(bool revoked, std::vector<TopicPartition> partitions);
@@ -83,13 +89,15 @@ class RecordSource {
   const bool report_rebalances_;
   const int32_t poll_records_max_;
 
+  std::map<TopicPartition, uint64_t> taken_generation_;  // of the last chunk that next() returned; tool's thread only
+
   // These two are accessed on the reactor only.
   std::set<TopicPartition> assigned_;
   std::deque<std::function<void()>> resume_;  // one continuation for each revocation that the tool has not finished
 
   std::mutex mutex_;
   std::condition_variable arrived_;
-  std::deque<client::FetchedChunk> chunks_;
+  std::deque<QueuedChunk> chunks_;
   std::deque<GroupChange> changes_;
   std::optional<client::ConsumerFailure> failure_;
   PeerProblem wrong_peer_;

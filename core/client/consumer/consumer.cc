@@ -1,5 +1,7 @@
 #include "core/client/consumer/consumer.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "core/kafka/message/list_offsets.h"
@@ -15,6 +17,14 @@ namespace {
 constexpr Duration kCoordinatorWaitMax = ms(5000);
 // A coordinator soon learns of a new topic. If it still does not know the topic after this time, the topic was deleted.
 constexpr Duration kUnknownTopicWaitMax = ms(1000);
+
+kafka::FetchRequest fetch_for_version(kafka::FetchRequest request, int16_t version) {
+  if (version >= 12) return request;
+  for (auto& topic : request.topics) {
+    for (auto& partition : topic.partitions) partition.last_fetched_epoch = -1;
+  }
+  return request;
+}
 
 }  // namespace
 
@@ -91,7 +101,7 @@ void Consumer::add_waits(TimePoint before, std::vector<Wait>& out) const {
   for (const auto& [tp, p] : partitions_) {
     const TimePoint since =
         std::max(p.progressed, resumed_) + ms(p.last_error == ErrorCode::kNone ? config_.fetch_max_wait_ms : 0);
-    if (since > before || p.revoked) continue;
+    if (since > before || p.revoked || (p.stage == Stage::kNeedReset && p.buffered_bytes > 0)) continue;
     if (p.stage == Stage::kNeedCommitted)
       return out.push_back(group_->coordinator_wait("the committed offsets", since));
     const BrokerId leader = client_.cluster().leader(tp);
@@ -150,8 +160,7 @@ void Consumer::assign(std::map<TopicPartition, std::optional<Offset>> partitions
   for (const auto& [tp, offset] : partitions) {
     Partition& p = partitions_[tp];
     if (offset && *offset >= 0) {
-      p.stage = Stage::kFetching;
-      p.position = *offset;
+      seek(p, {*offset});
     } else if (offset) {
       p.stage = Stage::kNeedReset;
       p.reset_to = *offset;
@@ -185,6 +194,21 @@ std::optional<Offset> Consumer::position(const TopicPartition& tp) const {
   const auto it = partitions_.find(tp);
   if (it == partitions_.end() || it->second.stage != Stage::kFetching) return std::nullopt;
   return it->second.position;
+}
+
+uint64_t Consumer::generation(const TopicPartition& tp) const {
+  const auto it = partitions_.find(tp);
+  return it == partitions_.end() ? 0 : it->second.generation;
+}
+
+bool Consumer::drained(const TopicPartition& tp) const {
+  const auto it = partitions_.find(tp);
+  return it != partitions_.end() && it->second.drained;
+}
+
+LeaderEpoch Consumer::leader_epoch(const TopicPartition& tp) const {
+  const PartitionInfo* info = client_.cluster().find(tp);
+  return info == nullptr ? -1 : info->leader_epoch;
 }
 
 // ---- fetching ----
@@ -253,8 +277,9 @@ void Consumer::fetch(BrokerId node, const std::vector<TopicPartition>& list) {
     if (fresh) request.topics.emplace_back().topic = tp.topic;
     auto& part = request.topics[it->second].partitions.emplace_back();
     part.partition = tp.partition;
-    const PartitionInfo* info = client_.cluster().find(tp);
-    part.current_leader_epoch = info == nullptr ? -1 : info->leader_epoch;
+    part.current_leader_epoch = leader_epoch(tp);
+    part.last_fetched_epoch = p.epochs.before(p.position);
+    if (p.needs_leader) request.rack_id.clear();  // otherwise the leader names the follower again and checks nothing
     part.fetch_offset = p.position;
     part.partition_max_bytes = config_.max_partition_fetch_bytes;
     requested[tp] = {p.generation, p.position};
@@ -263,8 +288,8 @@ void Consumer::fetch(BrokerId node, const std::vector<TopicPartition>& list) {
   SendOptions options;
   options.min_version = 4;
   options.max_version = 12;  // version 13 uses topic IDs, which would fail if a topic is recreated
-  client_.send<kafka::FetchRequest, kafka::FetchResponse>(
-      node, std::move(request), options,
+  client_.send_versioned<kafka::FetchRequest, kafka::FetchResponse>(
+      node, std::bind_front(fetch_for_version, std::move(request)), options,
       lifetime_.guard(
           [this, node, requested = std::move(requested)](Result<kafka::FetchResponse> response, int16_t) mutable {
             fetching_[node] = false;
@@ -312,22 +337,24 @@ void Consumer::on_fetched(const TopicPartition& tp, Partition& p, BrokerId node,
     client_.request_metadata();
   };
   p.last_error = data.error_code;
+  const GroupMember::Position epoch_end{data.diverging_epoch.end_offset, data.diverging_epoch.epoch};
+  const bool diverged = data.error_code == ErrorCode::kNone && epoch_end.offset >= 0;
+  if (diverged || data.error_code == ErrorCode::kOffsetOutOfRange) {
+    if (node == p.preferred) {
+      p.preferred = -1;  // the follower may be lagging, so retry on the leader
+      p.needs_leader = diverged;
+      return;
+    }
+    // Only an election truncates. If the current epoch ends too early, the topic was created again.
+    const bool truncated = diverged && epoch_end.epoch != leader_epoch(tp);
+    return truncated ? on_truncation(tp, p, epoch_end) : on_out_of_range(tp, p);
+  }
+
   switch (data.error_code) {
     case ErrorCode::kNone:
       p.progressed = now();
+      p.needs_leader = false;
       break;
-    case ErrorCode::kOffsetOutOfRange:
-      if (node == p.preferred) {
-        p.preferred = -1;  // the follower may be lagging, so retry on the leader
-        return;
-      }
-      if (config_.reset == OffsetReset::kNone) {
-        return fail("org.apache.kafka.clients.consumer.OffsetOutOfRangeException",
-                    "Fetch position FetchPosition{offset=" + std::to_string(p.position) +
-                        "} is out of range for partition " + tp.text());
-      }
-      log_.info("Fetch position {} is out of range for partition {}, resetting offset", p.position, tp.text());
-      return reset(tp, p);
     case ErrorCode::kTopicAuthorizationFailed:
       return fail(ErrorCode::kTopicAuthorizationFailed, rejection(tp.topic, data.error_code));
     default:
@@ -344,6 +371,7 @@ void Consumer::on_fetched(const TopicPartition& tp, Partition& p, BrokerId node,
     p.preferred_until = now() + ms(client_.config().metadata_max_age_ms);
   }
   const Slice& records = data.records.slice();
+  p.drained = records.empty();
   if (records.empty()) return;
   FetchedChunk chunk;
   chunk.tp = tp;
@@ -364,6 +392,8 @@ void Consumer::on_fetched(const TopicPartition& tp, Partition& p, BrokerId node,
               [](const auto& a, const auto& b) { return a.second < b.second; });
   }
   p.position = chunk.next;
+  p.epochs.add(records.bytes(), leader_epoch(tp));
+  p.buffered_bytes += records.size();
   buffered_ += records.size();
   if (on_chunk_) on_chunk_(std::move(chunk));
 }
@@ -371,8 +401,15 @@ void Consumer::on_fetched(const TopicPartition& tp, Partition& p, BrokerId node,
 void Consumer::release(const TopicPartition& tp, size_t bytes, Offset next) {
   const bool was_full = buffered_ >= config_.buffer_bytes_max;
   buffered_ -= std::min(buffered_, bytes);
-  if (auto it = partitions_.find(tp); it != partitions_.end())
-    it->second.consumed = std::max(it->second.consumed, next);
+  if (auto it = partitions_.find(tp); it != partitions_.end()) {
+    Partition& p = it->second;
+    p.buffered_bytes -= std::min(p.buffered_bytes, bytes);
+    if (next > p.consumed.offset) {
+      p.consumed = {next, p.epochs.before(next)};
+      p.epochs.trim(next);
+    }
+    if (p.stage == Stage::kNeedReset) schedule_pump(now());
+  }
   if (!was_full) return;
   resumed_ = now();
   schedule_pump(now());
@@ -440,7 +477,7 @@ void Consumer::commit(TimePoint until, std::function<void(GroupMember::Commit)> 
   GroupMember::Offsets offsets;
   for (const auto& [tp, p] : partitions_) {
     // After an offset reset, the new offset may be lower than the committed one.
-    if (p.consumed >= 0 && p.consumed != p.committed) offsets[tp] = p.consumed;
+    if (p.consumed.offset >= 0 && p.consumed != p.committed) offsets[tp] = p.consumed;
   }
   if (!group_ || offsets.empty()) return done({});
   auto once = std::make_shared<std::function<void(GroupMember::Commit)>>(std::move(done));
@@ -470,6 +507,58 @@ void Consumer::arm_auto_commit() {
 
 // ---- positions ----
 // Source: OffsetFetcher.java @ 3.4.0.
+
+void Consumer::seek(Partition& p, GroupMember::Position position) {
+  p.stage = Stage::kFetching;
+  p.position = position.offset;
+  p.epochs.restart(position.offset, position.epoch);
+  p.generation = next_generation_++;
+}
+
+void Consumer::on_out_of_range(const TopicPartition& tp, Partition& p) {
+  if (config_.reset == OffsetReset::kNone) {
+    return fail("org.apache.kafka.clients.consumer.OffsetOutOfRangeException",
+                "Fetch position FetchPosition{offset=" + std::to_string(p.position) +
+                    "} is out of range for partition " + tp.text());
+  }
+  log_.info("Fetch position {} is out of range for partition {}, resetting offset", p.position, tp.text());
+  reset(tp, p);
+}
+
+// `end` is where the leader's log leaves the epochs that the consumer has read.
+void Consumer::on_truncation(const TopicPartition& tp, Partition& p, GroupMember::Position end) {
+  p.progressed = now();
+  if (p.buffered_bytes > 0) {
+    p.not_before = now() + ms(config_.retry_backoff_ms);  // the next fetch reports the truncation again
+    return;
+  }
+  if (end.offset >= p.position) return seek(p, {p.position, end.epoch});
+
+  const std::string what = fmt::format("Truncation detected for partition {} at offset {}", tp.text(), p.position);
+  if (config_.reset == OffsetReset::kNone) {
+    return fail("org.apache.kafka.clients.consumer.LogTruncationException",
+                fmt::format("{} (the end offset from the broker is {}), but no reset policy is set", what, end.offset));
+  }
+  log_.info("{}, resetting offset to the first offset known to diverge {}", what, end.offset);
+  seek(p, end);
+  if (std::max(p.consumed.offset, p.committed.offset) > end.offset) p.consumed = end;
+}
+
+void Consumer::on_committed_offset(const TopicPartition& tp, Partition& p, GroupMember::Position committed) {
+  if (committed.offset < 0) return reset(tp, p);
+  p.committed = committed;
+  if (const LeaderEpoch known = leader_epoch(tp); known >= 0 && committed.epoch > known) {
+    // The metadata is stale, and a former leader would take the offset for out of range.
+    if (now() - p.progressed < ms(client_.config().request_timeout_ms)) {
+      client_.request_metadata();
+      p.not_before = now() + ms(config_.retry_backoff_ms);
+      return schedule_pump(p.not_before);
+    }
+    committed.epoch = -1;  // it belongs to another log, such as an earlier topic of this name
+  }
+  seek(p, committed);
+  log_.info("Setting offset for partition {} to the committed offset {}", tp.text(), p.position);
+}
 
 void Consumer::reset(const TopicPartition& tp, Partition& p) {
   if (config_.reset == OffsetReset::kNone) {
@@ -505,13 +594,7 @@ void Consumer::request_committed_offsets() {
         continue;
       }
       const auto found = offsets->find(tp);
-      if (found != offsets->end() && found->second >= 0) {
-        p.stage = Stage::kFetching;
-        p.position = p.committed = found->second;
-        log_.info("Setting offset for partition {} to the committed offset {}", tp.text(), p.position);
-      } else {
-        reset(tp, p);
-      }
+      on_committed_offset(tp, p, found == offsets->end() ? GroupMember::Position() : found->second);
     }
     pump();
   });
@@ -522,7 +605,7 @@ void Consumer::request_offset_resets() {
   std::map<BrokerId, std::vector<TopicPartition>> by_node;
   bool stale = false;
   for (auto& [tp, p] : partitions_) {
-    if (p.stage != Stage::kNeedReset || p.request_in_flight) continue;
+    if (p.stage != Stage::kNeedReset || p.request_in_flight || p.buffered_bytes > 0) continue;
     if (p.not_before > at) {
       schedule_pump(p.not_before);
       continue;
@@ -545,10 +628,9 @@ void Consumer::request_offset_resets() {
     for (const auto& tp : list) {
       auto [it, fresh] = index.emplace(tp.topic, request.topics.size());
       if (fresh) request.topics.emplace_back().name = tp.topic;
-      const PartitionInfo* info = client_.cluster().find(tp);
       auto& part = request.topics[it->second].partitions.emplace_back();
       part.partition_index = tp.partition;
-      part.current_leader_epoch = info == nullptr ? -1 : info->leader_epoch;
+      part.current_leader_epoch = leader_epoch(tp);
       part.timestamp = partitions_.at(tp).reset_to;
       generations[tp] = partitions_.at(tp).generation;
     }
@@ -572,11 +654,12 @@ void Consumer::request_offset_resets() {
             const auto result = results.find(tp);
             if (result != results.end()) p.last_error = result->second.first;
             if (result != results.end() && result->second.first == ErrorCode::kNone && result->second.second >= 0) {
-              p.stage = Stage::kFetching;
-              p.position = result->second.second;
+              seek(p, {result->second.second});
               // Auto-commit this position even if no record arrives. Otherwise the group's next run would reset to
-              // "latest" again and skip the records written in between. Manual commits cover only consumed records.
-              if (config_.auto_commit) p.consumed = p.position;
+              // "latest" again and skip the records written in between. Manual commits cover only consumed records,
+              // but they too must replace an offset that is out of range.
+              if (config_.auto_commit || p.consumed.offset >= 0 || p.committed.offset >= 0) p.consumed = {p.position};
+              p.committed = {};  // it may have been deleted with its topic
               log_.info("Resetting offset for partition {} to position {}", tp.text(), p.position);
               continue;
             }

@@ -3,6 +3,10 @@
 // (RecordReader).
 // Source: KafkaConsumer.java, ConsumerCoordinator.java, AbstractCoordinator.java, Fetcher.java, OffsetFetcher.java @
 // 3.4.0; KIP-394 (member ID required), KIP-429 (cooperative), KIP-345 (static members), KIP-392 (rack).
+//
+// A position moves back only when the application has released all chunks of the partition, so that no buffer holds
+// records from before the move. Each Fetch names the leader epoch of the last record, with which the leader detects a
+// truncation (KIP-320, KIP-595). Brokers before 2.7 cannot do that.
 // Not thread-safe. All calls and callbacks run on one executor.
 #pragma once
 #include <cstdint>
@@ -17,6 +21,7 @@
 #include "core/base/lifetime.h"
 #include "core/client/consumer/assignor.h"
 #include "core/client/consumer/group_member.h"
+#include "core/client/consumer/leader_epochs.h"
 #include "core/client/consumer/record_reader.h"
 #include "core/client/kafka_client.h"
 #include "core/kafka/message/fetch.h"
@@ -90,6 +95,11 @@ class Consumer {
   // Whether the group's assignment is in effect, and no rebalance is in progress.
   bool stable() const { return group_ && group_->stable(); }
   std::optional<Offset> position(const TopicPartition& tp) const;
+  // Changes when the partition is assigned or its position is reset. The offsets of an earlier generation's chunks must
+  // not be released. Returns 0 for a partition that is not assigned.
+  uint64_t generation(const TopicPartition& tp) const;
+  // Whether the last successful fetch of the partition returned no records.
+  bool drained(const TopicPartition& tp) const;
 
  private:
   enum class Stage : uint8_t { kNeedCommitted, kNeedReset, kFetching };
@@ -99,13 +109,17 @@ class Consumer {
     bool revoked = false;            // waits for the application and the last commit
     int64_t reset_to = 0;            // the timestamp for ListOffsets
     Offset position = 0;
-    Offset consumed = -1;  // the offset to commit; -1 if nothing has been consumed
-    Offset committed = -1;
+    LeaderEpochs epochs;             // from `consumed` to `position`
+    GroupMember::Position consumed;  // what to commit; the offset is -1 if nothing has been consumed
+    GroupMember::Position committed;
+    size_t buffered_bytes = 0;  // delivered and not yet released
     TimePoint not_before;
     BrokerId preferred = -1;
     TimePoint preferred_until;
-    uint64_t generation = 0;  // changes on each new assignment of the partition, to discard stale responses
-    TimePoint progressed;     // when it was assigned, or last had a successful response
+    bool drained = false;
+    bool needs_leader = false;  // a follower has reported a divergence, which only the leader can confirm
+    uint64_t generation = 0;    // see generation(); also discards stale responses
+    TimePoint progressed;       // when it was assigned, or last had a successful response
     kafka::ErrorCode last_error = kafka::ErrorCode::kNone;  // of the last response
   };
 
@@ -118,6 +132,11 @@ class Consumer {
   void on_fetch(std::map<TopicPartition, std::pair<uint64_t, Offset>> requested, BrokerId node,
                 Result<kafka::FetchResponse> response);
   void on_fetched(const TopicPartition& tp, Partition& p, BrokerId node, kafka::FetchResponse::PartitionData& data);
+  void on_out_of_range(const TopicPartition& tp, Partition& p);
+  void on_truncation(const TopicPartition& tp, Partition& p, GroupMember::Position end);
+  void on_committed_offset(const TopicPartition& tp, Partition& p, GroupMember::Position committed);
+  void seek(Partition& p, GroupMember::Position position);
+  LeaderEpoch leader_epoch(const TopicPartition& tp) const;
   void reset(const TopicPartition& tp, Partition& p);
   void revoke(const std::vector<TopicPartition>& partitions, std::function<void()> then);
   void stop_consuming(std::vector<TopicPartition> partitions, std::function<void()> then);

@@ -471,7 +471,7 @@ void GroupMember::fetch_committed(std::vector<TopicPartition> partitions,
           ErrorCode error = response->error_code;
           const auto take = [&](const std::string& topic, const auto& p) {
             if (p.error_code != ErrorCode::kNone) error = p.error_code;
-            out[{topic, p.partition_index}] = p.committed_offset;
+            out[{topic, p.partition_index}] = {p.committed_offset, p.committed_leader_epoch};
           };
           if (version >= 8) {
             for (const auto& g : response->groups) {
@@ -508,7 +508,7 @@ void GroupMember::commit(Offsets offsets, std::function<void(Commit)> done) {
     request.member_id = generation_ >= 0 ? member_id_ : "";
     request.group_instance_id = config_.instance_id;
     std::map<std::string, std::vector<kafka::OffsetCommitRequest::OffsetCommitRequestPartition>> by_topic;
-    for (const auto& [tp, offset] : offsets) by_topic[tp.topic].push_back({tp.partition, offset, -1, -1, ""});
+    for (const auto& [tp, at] : offsets) by_topic[tp.topic].push_back({tp.partition, at.offset, at.epoch, -1, ""});
     for (auto& [topic, list] : by_topic) request.topics.push_back({topic, std::move(list)});
     // From version 9 on, an expired group is GROUP_ID_NOT_FOUND, not the ILLEGAL_GENERATION that causes a rejoin.
     const SendOptions options{.min_version = 2, .max_version = kafka::kMaxVersion34<kafka::OffsetCommitRequest>};

@@ -49,7 +49,12 @@ class GroupMember {
   void subscribe(std::set<std::string> topics);
   // Call after a metadata update. The group leader triggers a rebalance if a partition count has changed.
   void on_metadata();
-  using Offsets = std::map<TopicPartition, Offset>;
+  struct Position {
+    Offset offset = -1;
+    LeaderEpoch epoch = -1;  // of the record before `offset`
+    friend bool operator==(const Position&, const Position&) = default;
+  };
+  using Offsets = std::map<TopicPartition, Position>;
   // Fetches the committed offsets, with -1 for a partition that has none. nullopt means that the caller should retry.
   void fetch_committed(std::vector<TopicPartition> partitions, std::function<void(std::optional<Offsets>)> done);
   struct Commit {

@@ -1,6 +1,7 @@
 """The tools that consume in a group: each record is written out once, and only what was written out is committed."""
 
 import concurrent.futures
+import signal
 import subprocess
 import time
 
@@ -108,3 +109,22 @@ def test_a_rejected_commit_is_a_failure(own_dev, topic):
     for tool in TOOLS:
         failed = kzlib.run(*member(own_dev, tool, topic, "--max-messages", "3"), check=1)
         assert "The offset commit failed with GROUP_AUTHORIZATION_FAILED" in failed.stderr
+
+
+@pytest.mark.slow
+def test_consume_ends_although_its_log_has_become_shorter(own_dev, topic):
+    fill(own_dev, topic, 10)
+    fault = "--api", "offset-fetch", "--error", "COORDINATOR_LOAD_IN_PROGRESS"
+    kzlib.run(own_dev.kz, "dev", "fault", "add", *fault, "--data-dir", own_dev.data, check=0)
+    with subprocess.Popen(member(own_dev, "consume", topic), stdout=subprocess.PIPE, text=True) as process:
+        try:
+            kzlib.wait_for("the member", lambda: topic in own_dev.tool("consumer-groups", "--list").stdout)
+            kzlib.freeze(process.pid)
+            own_dev.tool("topics", "--delete", "--topic", topic, check=0)
+            values = fill(own_dev, topic, 3)
+            kzlib.run(own_dev.kz, "dev", "fault", "clear", "--data-dir", own_dev.data, check=0)
+            process.send_signal(signal.SIGCONT)
+            assert process.communicate(timeout=kzlib.LIMIT)[0].split() == values
+        finally:
+            process.kill()
+    assert process.returncode == 0

@@ -39,6 +39,7 @@ struct ConsumerFixture {
   std::unique_ptr<Consumer> consumer;
   std::map<std::pair<int32_t, Offset>, Slice> data;  // fetch results by partition and offset
   std::map<int32_t, Offset> begin, end, committed;
+  std::map<int32_t, LeaderEpoch> committed_epochs;
   std::map<int32_t, ErrorCode> fetch_errors;  // each is returned once
   std::vector<std::string> read;
   std::vector<std::string> failures;
@@ -127,6 +128,7 @@ struct ConsumerFixture {
               auto& part = out.partitions.emplace_back();
               part.partition_index = p;
               part.committed_offset = committed.contains(p) ? committed[p] : -1;
+              part.committed_leader_epoch = committed_epochs.contains(p) ? committed_epochs[p] : -1;
             }
           }
           return response;
@@ -139,7 +141,10 @@ struct ConsumerFixture {
             auto& out = response.topics.emplace_back();
             out.name = t.name;
             for (const auto& p : t.partitions) {
-              if (error == ErrorCode::kNone) committed[p.partition_index] = p.committed_offset;
+              if (error == ErrorCode::kNone) {
+                committed[p.partition_index] = p.committed_offset;
+                committed_epochs[p.partition_index] = p.committed_leader_epoch;
+              }
               out.partitions.push_back({p.partition_index, error});
             }
           }
