@@ -167,6 +167,7 @@ Slice member_metadata(Strategy strategy, const std::vector<std::string>& topics,
                       const std::vector<TopicPartition>& owned, int32_t generation) {
   kafka::ConsumerProtocolSubscription s;
   s.topics = topics;
+  s.generation_id = generation;  // the coordinator rebalances for a follower only if its metadata has changed
   if (strategy == Strategy::kSticky) s.user_data = sticky_user_data(owned, generation);
   if (strategy == Strategy::kCooperativeSticky) {
     Buffer b;
@@ -175,7 +176,6 @@ Slice member_metadata(Strategy strategy, const std::vector<std::string>& topics,
     std::map<std::string, std::vector<int32_t>> by_topic;
     for (const auto& tp : owned) by_topic[tp.topic].push_back(tp.partition);
     for (auto& [topic, list] : by_topic) s.owned_partitions.push_back({topic, std::move(list)});
-    s.generation_id = generation;
   }
   return kafka::encode_subscription(s);
 }

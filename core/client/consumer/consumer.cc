@@ -36,6 +36,7 @@ Consumer::Consumer(KafkaClient& client, ConsumerConfig config)
       wait_source_(client.add_wait_source(std::bind_front(&Consumer::add_waits, this))) {
   client_.set_metadata_listener([this](bool ok) {
     if (ok) check_topics();
+    if (failed_) return;  // a fenced member must not rejoin
     if (ok && matches_) update_topics();
     if (ok && group_) group_->on_metadata();
     pump();
@@ -47,6 +48,8 @@ Consumer::Consumer(KafkaClient& client, ConsumerConfig config)
     callbacks.assigned = [this](const std::vector<TopicPartition>& list) { take_assignment(list); };
     callbacks.failed = [this](std::string exception, std::string message, ErrorCode code) {
       fail(std::move(exception), std::move(message), code);
+      // Another member takes over, so the application must drop its chunks.
+      if (subscribed_ && !partitions_.empty()) stop_consuming(assignment(), [] {});
     };
     group_ = std::make_unique<GroupMember>(client_, config_.group, std::move(callbacks));
     arm_auto_commit();
@@ -251,6 +254,9 @@ void Consumer::pump() {
     if (client_.connections().ready(node)) {
       fetch(node, list);
     } else {
+      if (client_.connections().state(node).failure) {
+        for (const TopicPartition& tp : list) partitions_.at(tp).preferred = -1;  // back to the leader
+      }
       client_.connections().connect(node);
       next = std::min(next, at + ms(client_.config().reconnect_backoff_ms));
     }
@@ -357,6 +363,10 @@ void Consumer::on_fetched(const TopicPartition& tp, Partition& p, BrokerId node,
       break;
     case ErrorCode::kTopicAuthorizationFailed:
       return fail(ErrorCode::kTopicAuthorizationFailed, rejection(tp.topic, data.error_code));
+    case ErrorCode::kCorruptMessage:
+      return fail("org.apache.kafka.common.KafkaException", "Encountered corrupt message when fetching offset " +
+                                                                std::to_string(p.position) + " for topic-partition " +
+                                                                tp.text());
     default:
       if (kafka::error_retriable(data.error_code) || data.error_code == ErrorCode::kFencedLeaderEpoch ||
           data.error_code == ErrorCode::kUnknownServerError) {
@@ -433,6 +443,7 @@ void Consumer::close(std::function<void()> done) {
 
 // The order matters. If the commit came first, the next owner would repeat what the application writes after it.
 void Consumer::revoke(const std::vector<TopicPartition>& list, std::function<void()> then) {
+  if (matches_) client_.request_metadata();  // another member may have found a new topic
   const auto remove = [this, list, then = std::move(then)] {
     for (const TopicPartition& tp : list) partitions_.erase(tp);
     then();

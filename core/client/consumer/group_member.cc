@@ -157,7 +157,6 @@ void GroupMember::retry_join() {
 
 void GroupMember::reset_membership() {
   generation_ = -1;
-  if (!config_.instance_id) member_id_.clear();
   owned_.clear();
 }
 
@@ -314,6 +313,10 @@ void GroupMember::on_sync(Result<kafka::SyncGroupResponse> response) {
       for (int32_t p : t.partitions) assigned.push_back({t.topic, p});
     }
   }
+  // A static member that restarts with other topics first gets its old assignment.
+  if (std::ranges::any_of(assigned, [&](const TopicPartition& tp) { return !topics_.contains(tp.topic); }))
+    return retry_join();
+
   std::sort(assigned.begin(), assigned.end());
   last_heartbeat_ = now();
   arm_heartbeat(config_.heartbeat_interval_ms);
@@ -408,7 +411,7 @@ bool GroupMember::on_group_error(ErrorCode code) {
       if (joining()) retry_join();
       return true;
     case ErrorCode::kUnknownMemberId:
-      member_id_.clear();  // also that of a static member, which would be rejected for ever
+      member_id_.clear();  // otherwise it is kept, because a rebalance would wait for the abandoned ID
       [[fallthrough]];
     case ErrorCode::kIllegalGeneration:
       reset_membership();
@@ -488,7 +491,7 @@ void GroupMember::fetch_committed(std::vector<TopicPartition> partitions,
           if (error == ErrorCode::kNone) return done(std::move(out));
           if (error == ErrorCode::kNotCoordinator || error == ErrorCode::kCoordinatorNotAvailable)
             mark_coordinator_unknown();
-          if (error == ErrorCode::kGroupAuthorizationFailed) fail(error);
+          if (!kafka::error_retriable(error)) fail(error);
           if (!alive.expired()) done(std::nullopt);
         });
   });
@@ -506,7 +509,7 @@ void GroupMember::commit(Offsets offsets, std::function<void(Commit)> done) {
     request.group_id = config_.group_id;
     request.generation_id = generation_;
     request.member_id = generation_ >= 0 ? member_id_ : "";
-    request.group_instance_id = config_.instance_id;
+    if (generation_ >= 0) request.group_instance_id = config_.instance_id;
     std::map<std::string, std::vector<kafka::OffsetCommitRequest::OffsetCommitRequestPartition>> by_topic;
     for (const auto& [tp, at] : offsets) by_topic[tp.topic].push_back({tp.partition, at.offset, at.epoch, -1, ""});
     for (auto& [topic, list] : by_topic) request.topics.push_back({topic, std::move(list)});

@@ -107,6 +107,68 @@ TEST_CASE("a close during a revocation commits, and revokes each partition once"
   CHECK(f.leaves == 1);
 }
 
+TEST_CASE("a fenced member revokes its partitions and does not rejoin") {
+  SlowMember f;
+  f.consumer->subscribe_matching([](const std::string&) { return true; });
+  f.on_next_heartbeat(ErrorCode::kFencedInstanceId);
+  CHECK(f.failures.size() == 1);
+  CHECK(f.revoked.size() == 1);
+  f.client->request_metadata();
+  f.executor.advance(ms(500));
+  CHECK(f.joins == 1);
+}
+
+TEST_CASE("a member keeps its ID after ILLEGAL_GENERATION") {
+  SlowMember f;
+  f.on_next_heartbeat(ErrorCode::kIllegalGeneration);
+  std::string member_id;
+  f.brokers.on<kafka::JoinGroupRequest, kafka::JoinGroupResponse>([&](const kafka::JoinGroupRequest& r, int16_t) {
+    member_id = r.member_id;
+    return std::optional<kafka::JoinGroupResponse>();
+  });
+  f.finish_revocation(-1);
+  CHECK(member_id == "m1");
+}
+
+TEST_CASE("a member rejoins instead of consuming a topic that it has not subscribed to") {
+  SlowMember f;
+  f.assign_only("other", 0);
+  f.on_next_heartbeat(ErrorCode::kRebalanceInProgress);
+  f.finish_revocation(-1);
+  CHECK(f.consumer->assignment().empty());
+  CHECK(f.joins > 2);
+}
+
+TEST_CASE("a consumer that is no member commits without its instance ID") {
+  ConsumerFixture f({.group = {.instance_id = "a"}});
+  std::optional<std::string> instance_id = "no commit";
+  f.brokers.on<kafka::OffsetCommitRequest, kafka::OffsetCommitResponse>(
+      [&](const kafka::OffsetCommitRequest& r, int16_t) {
+        instance_id = r.group_instance_id;
+        return kafka::OffsetCommitResponse{};
+      });
+  f.consumer->assign({{{"t", 0}, -1}});
+  f.executor.advance(ms(6000));
+  CHECK_FALSE(instance_id.has_value());
+}
+
+TEST_CASE("OffsetFetch is retried only after a retriable error") {
+  for (const ErrorCode code : {ErrorCode::kUnstableOffsetCommit, ErrorCode::kTopicAuthorizationFailed}) {
+    ConsumerFixture f;
+    int requests = 0;
+    f.brokers.on<kafka::OffsetFetchRequest, kafka::OffsetFetchResponse>([&](const auto&, int16_t) {
+      ++requests;
+      kafka::OffsetFetchResponse response;
+      response.groups.emplace_back().topics.emplace_back().partitions.emplace_back().error_code = code;
+      return response;
+    });
+    f.consumer->subscribe({"t"});
+    f.executor.advance(ms(1000));
+    CHECK((requests > 1) == (code == ErrorCode::kUnstableOffsetCommit));
+    CHECK(f.failures.empty() == (code == ErrorCode::kUnstableOffsetCommit));
+  }
+}
+
 TEST_CASE("the commit before a rebalance outlasts a failover of the coordinator") {
   SlowMember f;
   f.on_next_heartbeat(ErrorCode::kRebalanceInProgress);

@@ -265,6 +265,32 @@ TEST_CASE("a consumer returns to the leader if its preferred replica fails") {
   CHECK(asked[2] == asked[0]);
 }
 
+TEST_CASE("a consumer returns to the leader if its preferred replica is unreachable") {
+  ConsumerFixture f({.rack = "r"});
+  f.brokers.cluster.brokers.push_back({1, "b1", 1001, "r"});
+  f.connector.refuse = [](const std::string& host, uint16_t) { return host == "b1"; };
+  int fetches = 0;
+  f.brokers.on<kafka::FetchRequest, kafka::FetchResponse>(
+      [&](const auto&, int16_t) -> std::optional<kafka::FetchResponse> {
+        if (++fetches > 1) return std::nullopt;
+        kafka::FetchResponse response;
+        response.responses.emplace_back().topic = "t";
+        response.responses[0].partitions.emplace_back().preferred_read_replica = 1;
+        return response;
+      });
+  f.consumer->assign({{{"t", 0}, 0}});
+  f.executor.advance(ms(1000));
+  CHECK(fetches == 2);
+}
+
+TEST_CASE("CORRUPT_MESSAGE in a fetch response fails the consumer") {
+  ConsumerFixture f;
+  f.fetch_errors[0] = ErrorCode::kCorruptMessage;
+  f.consumer->assign({{{"t", 0}, 0}});
+  f.executor.advance(ms(500));
+  CHECK(f.failures == std::vector<std::string>{"org.apache.kafka.common.KafkaException"});
+}
+
 TEST_CASE("a consumer commits before it rejoins, and rejoins after UNKNOWN_MEMBER_ID") {
   ConsumerFixture f({.reset = OffsetReset::kEarliest});
   f.data[{0, 0}] = batch_of(0, {"a"});
@@ -290,6 +316,7 @@ std::shared_ptr<std::vector<std::string>> serve_static_joins(ConsumerFixture& f,
     kafka::JoinGroupResponse response;
     response.protocol_type = "consumer";
     response.protocol_name = r.protocols[0].name;
+    response.generation_id = static_cast<int32_t>(ids->size());
     response.leader = response.member_id = "m1";
     response.skip_assignment = skip_assignment;
     response.members.push_back({"m1", r.group_instance_id, r.protocols[0].metadata});
@@ -333,6 +360,16 @@ TEST_CASE("a new topic that matches the subscription pattern triggers a rebalanc
   f.client->request_metadata();
   f.executor.advance(ms(500));
   CHECK(f.joins == 2);
+  CHECK(f.assignments.back().size() == 3);
+}
+
+TEST_CASE("a rebalance makes a consumer with a pattern look for new topics") {
+  ConsumerFixture f;
+  f.consumer->subscribe_matching([](const std::string&) { return true; });
+  f.executor.advance(ms(500));
+  f.brokers.add_topic("t2", 1);
+  f.heartbeat_error = ErrorCode::kRebalanceInProgress;
+  f.executor.advance(ms(3500));
   CHECK(f.assignments.back().size() == 3);
 }
 
