@@ -1,7 +1,10 @@
 #include "core/admin/browse/partition_scan.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
+
+#include "core/kafka/record/batch.h"
 
 namespace kz::admin {
 namespace {
@@ -12,6 +15,13 @@ constexpr size_t kScanFetchBytesMax = size_t{4} << 20;
 constexpr int64_t kFirstWindowOffsets = 64;
 constexpr int kScanGrowth = 4;
 
+size_t largest_batch_bytes(Bytes records) {
+  size_t largest = 0;
+  kafka::BatchIterator batches(records);
+  while (const auto batch = batches.next()) largest = std::max(largest, batch->size());
+  return largest;
+}
+
 }  // namespace
 
 PartitionScan::PartitionScan(TopicPartition tp, Direction direction, Offset start, Offset stop, size_t buffer_bytes)
@@ -20,6 +30,7 @@ PartitionScan::PartitionScan(TopicPartition tp, Direction direction, Offset star
       start_(start),
       stop_(direction == Direction::kForward ? std::max(start, stop) : std::min(start, stop)),
       position_(start),
+      initial_buffer_bytes_(buffer_bytes),
       buffer_bytes_(buffer_bytes),
       fetch_bytes_(std::clamp(buffer_bytes, kScanFetchBytesMin, kScanGrowth * kScanFetchBytesMin)),
       window_offsets_(kFirstWindowOffsets) {}
@@ -34,29 +45,41 @@ std::optional<int64_t> PartitionScan::timestamp() const {
   return (forward() ? records_.front() : records_.back()).timestamp_ms;
 }
 
-Record PartitionScan::pop(bool oldest) {
-  Record record = std::move(oldest ? records_.front() : records_.back());
+Record PartitionScan::pop(std::deque<Record>& records, bool oldest) {
+  Record record = std::move(oldest ? records.front() : records.back());
   if (oldest) {
-    records_.pop_front();
+    records.pop_front();
   } else {
-    records_.pop_back();
+    records.pop_back();
   }
   buffered_bytes_ -= record.bytes();
   return record;
 }
 
-Record PartitionScan::take() { return pop(forward()); }
+Record PartitionScan::take() {
+  draining_ = true;
+  return pop(records_, forward());
+}
 
-void PartitionScan::clear() {
-  records_.clear();
-  buffered_bytes_ = 0;
+void PartitionScan::grow_buffer(size_t spare_bytes) {
+  if (draining_ && buffer_bytes_ < kScanFetchBytesMax) buffer_bytes_ += std::min(buffer_bytes_, spare_bytes);
+}
+
+void PartitionScan::discard_window() {
+  while (window_ && !window_->records.empty()) pop(window_->records, true);
+  window_.reset();
 }
 
 // Moves the lower edge of the scanned offsets above the oldest record, so that a later window reads it again.
 void PartitionScan::drop_oldest() {
-  const Record dropped = pop(true);
+  const Record dropped = pop(window_ ? window_->records : records_, true);
   (window_ ? window_->first : position_) = dropped.offset + 1;
   (window_ ? window_->timestamp : scanned_timestamp_) = dropped.timestamp_ms;
+}
+
+bool PartitionScan::needs_fetch() const {
+  if (position_ == stop_) return false;
+  return records_.empty() || window_ || (draining_ && buffered_bytes_ <= buffer_bytes_ / 2);
 }
 
 FetchTarget PartitionScan::next_fetch() {
@@ -78,18 +101,22 @@ bool PartitionScan::add(const client::ConsumedRecord& record, bool matches) {
     if (!window_->timestamp) window_->timestamp = record.timestamp;
   }
   if (!matches) return true;
-  buffered_bytes_ += records_.emplace_back(Record::copy_of(tp_, record)).bytes();
+  draining_ = false;
+  std::deque<Record>& records = forward() ? records_ : window_->records;
+  buffered_bytes_ += records.emplace_back(Record::copy_of(tp_, record)).bytes();
   if (buffered_bytes_ <= buffer_bytes_) return true;
   overflowed_ = true;
   if (forward()) return false;
-  while (records_.size() > 1 && buffered_bytes_ > buffer_bytes_) drop_oldest();
+  while (records.size() > 1 && buffered_bytes_ > buffer_bytes_) drop_oldest();
   return true;
 }
 
 void PartitionScan::finish_fetch(const client::FetchedChunk& chunk) {
   const bool overflowed_forward = forward() && overflowed_;
   if (overflowed_forward) {
-    fetch_bytes_ = std::max(fetch_bytes_ / 2, kScanFetchBytesMin);
+    // A smaller fetch than a batch returns nothing, except for the first partition of a request.
+    const size_t batch_bytes = std::min(largest_batch_bytes(chunk.records.bytes()), kScanFetchBytesMax);
+    fetch_bytes_ = std::max({fetch_bytes_ / 2, batch_bytes, kScanFetchBytesMin});
   } else if (chunk.next < (forward() ? stop_ : position_)) {
     fetch_bytes_ = std::min(fetch_bytes_ * 2, kScanFetchBytesMax);
   }
@@ -110,8 +137,8 @@ void PartitionScan::advance_window(const client::FetchedChunk& chunk) {
     const int64_t remaining = position_ - window.next;
     if (remaining / (2 * kScanGrowth) <= chunk.next - chunk.from) return;
     const Offset middle = position_ - remaining / 2;
-    clear();
-    window = {.first = middle, .next = middle, .narrowed = true};
+    discard_window();
+    window_ = Window{.first = middle, .next = middle, .narrowed = true};
     return;
   }
   const int64_t size = position_ - window.first;
@@ -128,17 +155,22 @@ void PartitionScan::advance_window(const client::FetchedChunk& chunk) {
   position_ = window.first;
   if (window.timestamp) scanned_timestamp_ = window.timestamp;
   deferred_ = false;
+  records_.insert(records_.begin(), std::move_iterator(window.records.begin()),
+                  std::move_iterator(window.records.end()));
   window_.reset();
 }
 
 void PartitionScan::defer_oversized_record() {
-  if (buffered_bytes_ <= buffer_bytes_) return;
+  if (buffered_bytes_ <= buffer_bytes_ || (window_ && window_->records.empty())) return;
   deferred_ = !window_;
   if (!forward()) return drop_oldest();
-  position_ = pop(false).offset;
+  position_ = pop(records_, false).offset;
 }
 
-void PartitionScan::extend(Offset end) { stop_ = std::max(stop_, end); }
+void PartitionScan::extend(Offset end) {
+  stop_ = std::max(stop_, end);
+  buffer_bytes_ = initial_buffer_bytes_;
+}
 
 int64_t PartitionScan::skip_expired(Offset log_start) {
   if (forward()) {
@@ -146,8 +178,7 @@ int64_t PartitionScan::skip_expired(Offset log_start) {
     stop_ = std::max(stop_, resumed);
     return resumed - std::exchange(position_, resumed);
   }
-  clear();
-  window_.reset();
+  discard_window();
   const Offset raised = std::clamp(log_start, stop_, position_);
   return raised - std::exchange(stop_, raised);
 }

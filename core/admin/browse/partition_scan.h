@@ -3,6 +3,9 @@
 //
 // Fetch only reads forward. A backward scan therefore reads a window of offsets before its position, possibly with
 // several fetches, and returns the window's records in reverse once it is complete.
+//
+// In both directions, a partition is fetched again before its buffer is empty. The merge stops at each empty buffer, so
+// it would otherwise need a round trip for each refill of each partition.
 #pragma once
 #include <cstddef>
 #include <cstdint>
@@ -27,14 +30,21 @@ class PartitionScan {
   Offset cursor() const;
   bool done() const { return records_.empty() && position_ == stop_; }
   size_t buffered_bytes() const { return buffered_bytes_; }
+  size_t buffer_bytes() const { return buffer_bytes_; }
+  // Call it when the merge waits for this partition. If the merge has emptied the buffer, the buffer doubles, but grows
+  // by at most `spare_bytes`.
+  void grow_buffer(size_t spare_bytes);
 
-  bool has_record() const { return !records_.empty() && !window_; }
+  bool has_record() const { return !records_.empty(); }
   Record take();  // requires has_record()
   // The timestamp of the next record. If that is not known, the timestamp up to which the partition has been scanned.
   std::optional<int64_t> timestamp() const;
 
+  // Whether the partition should join the next round of fetches. A partition with buffered records does so only while
+  // the merge takes them, because a scan may end before it needs more.
+  bool needs_fetch() const;
   // A fetch consists of next_fetch(), add() for each record that it wants() until that returns false, and
-  // finish_fetch(). Requires !has_record().
+  // finish_fetch().
   FetchTarget next_fetch();
   bool wants(Offset offset) const { return offset < (forward() ? stop_ : position_); }
   bool add(const client::ConsumedRecord& record, bool matches);
@@ -43,7 +53,7 @@ class PartitionScan {
   // Frees an oversized record. It will be fetched again, and timestamp() still accounts for it.
   void defer_oversized_record();
   bool deferred() const { return deferred_; }
-  // Forward only: continues up to a later offset.
+  // Forward only: continues up to a later offset. Requires done(). The buffer returns to its initial size.
   void extend(Offset end);
   // Skips the offsets before the start of the log and returns their number.
   int64_t skip_expired(Offset log_start);
@@ -55,11 +65,12 @@ class PartitionScan {
     size_t fetched_bytes = 0;
     bool narrowed = false;
     std::optional<int64_t> timestamp{};  // of the record at its lower edge
+    std::deque<Record> records{};        // in offset order
   };
   bool forward() const { return direction_ == Direction::kForward; }
-  Record pop(bool oldest);
+  Record pop(std::deque<Record>& records, bool oldest);
   void drop_oldest();
-  void clear();
+  void discard_window();
   void advance_window(const client::FetchedChunk& chunk);
 
   TopicPartition tp_;
@@ -67,15 +78,17 @@ class PartitionScan {
   Offset start_;
   Offset stop_;
   Offset position_;  // all offsets between start_ and here have been scanned
+  size_t initial_buffer_bytes_;
   size_t buffer_bytes_;
   size_t fetch_bytes_;
   std::deque<Record> records_;  // in offset order
-  size_t buffered_bytes_ = 0;
+  size_t buffered_bytes_ = 0;   // including the window's records
   std::optional<int64_t> scanned_timestamp_;
   std::optional<Window> window_;
   int64_t window_offsets_;   // the size of the next window
   bool overflowed_ = false;  // the buffer was too small for the current fetch or window
   bool deferred_ = false;
+  bool draining_ = false;  // take() has been called since a fetch added a record
 };
 
 }  // namespace kz::admin

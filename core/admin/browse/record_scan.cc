@@ -60,6 +60,7 @@ class RecordScan::Impl {
   std::vector<Record> take(RecordLimits limits);
   void add_new_partitions();
   Task<void> resume_left_out();
+  std::vector<PartitionScan*> plan_round(bool poll);
   Task<AdminResult<void>> fetch_round();
   Task<AdminResult<void>> decode(PartitionScan& partition, client::FetchedChunk chunk);
   Task<AdminResult<bool>> skip_expired(std::vector<PartitionScan*> partitions);
@@ -247,6 +248,24 @@ Task<void> RecordScan::Impl::resume_left_out() {
   }
 }
 
+// Returns the partitions to fetch in merge order, so the merge waits for the first one.
+std::vector<PartitionScan*> RecordScan::Impl::plan_round(bool poll) {
+  std::vector<PartitionScan*> wanted;
+  // The buffers start with equal shares of ScanOptions::buffer_bytes. Busy partitions get another half of it, and the
+  // shares of those that are done.
+  size_t spare_bytes = options_.buffer_bytes + options_.buffer_bytes / 2;
+  for (PartitionScan& partition : partitions_) {
+    if (!partition.done()) spare_bytes -= std::min(spare_bytes, partition.buffer_bytes());
+    if (poll || partition.needs_fetch()) wanted.push_back(&partition);
+  }
+  if (wanted.empty()) return wanted;
+  std::ranges::sort(wanted, [this](const PartitionScan* a, const PartitionScan* b) { return precedes(a, b); });
+  PartitionScan* const blocking = wanted.front();
+  blocking->grow_buffer(spare_bytes);
+  std::erase_if(wanted, [&](const PartitionScan* p) { return p->deferred() && p != blocking; });
+  return wanted;
+}
+
 Task<AdminResult<void>> RecordScan::Impl::fetch_round() {
   // A following scan works in passes, so that a busy partition cannot hide the new records of the others.
   const bool poll = at_stop();
@@ -257,13 +276,9 @@ Task<AdminResult<void>> RecordScan::Impl::fetch_round() {
     co_await resume_left_out();
     if (partitions_.empty()) co_return AdminResult<void>();
   }
-  std::vector<PartitionScan*> wanted;
-  for (PartitionScan& partition : partitions_) {
-    if (poll || !partition.done()) wanted.push_back(&partition);
-  }
-  std::ranges::sort(wanted, [this](const PartitionScan* a, const PartitionScan* b) { return precedes(a, b); });
+  const std::vector<PartitionScan*> wanted = plan_round(poll);
+  if (wanted.empty()) co_return AdminResult<void>();
   const PartitionScan* const blocking = wanted.front();
-  std::erase_if(wanted, [&](const PartitionScan* p) { return p->has_record() || (p->deferred() && p != blocking); });
   std::vector<FetchTarget> targets;
   for (PartitionScan* partition : wanted) targets.push_back(partition->next_fetch());
   KZ_CO_TRY(std::vector<FetchOutcome> outcomes, co_await fetcher_.fetch(std::move(targets), options_.buffer_bytes));
@@ -284,7 +299,8 @@ Task<AdminResult<void>> RecordScan::Impl::fetch_round() {
       if (!kafka::error_retriable(outcome.error)) {
         co_return std::unexpected(read_error(partition.partition(), AdminError::of(outcome.error)));
       }
-      failure.emplace(partition.partition(), outcome.error);
+      // A partition that only reads ahead does not hold up the merge yet.
+      if (!partition.has_record()) failure.emplace(partition.partition(), outcome.error);
       continue;
     }
     if (poll) partition.extend(outcome.end);

@@ -171,6 +171,34 @@ TEST_CASE("partitions are merged by timestamp") {
   for (size_t i = 0; i < 190; ++i) CHECK(page.records[i].timestamp_ms == 199 - static_cast<int64_t>(i));
 }
 
+TEST_CASE("the partitions of a merge are refilled together") {
+  constexpr int kPartitions = 50, kRecords = 6000;
+  constexpr size_t kBufferBytes = 1 << 20;  // about a seventh of the records
+  size_t batch_records = 4;
+  uint64_t busy_percent = 0;  // the extra share of partition 0
+  SUBCASE("records with random keys") {}
+  SUBCASE("batches that are larger than a partition's buffer") { batch_records = 30; }
+  SUBCASE("one busy partition") { busy_percent = 50; }
+  BrowseFixture f(kPartitions);
+  Rng rng(1);
+  std::vector<std::vector<FakeLog::Entry>> batches(kPartitions);
+  for (int64_t time = 0; time < kRecords; ++time) {
+    const size_t p = rng.below(100) < busy_percent ? 0 : rng.below(kPartitions);
+    batches[p].push_back({std::ssize(batches[p]), time, std::string(1000, 'x')});
+    if (batches[p].size() == batch_records) f.logs[p].append(std::exchange(batches[p], {}));
+  }
+  for (const Direction direction : {Direction::kForward, Direction::kBackward}) {
+    const ScanOptions options{.selection = {.topic = "t"}, .direction = direction, .buffer_bytes = kBufferBytes};
+    const auto scan = f.run(RecordScan::open(*f.admin, options)).value();
+    f.fetches = 0;
+    std::vector<Record> records = drain(f, *scan);
+    CHECK(f.fetches <= 60);
+    CHECK(offsets_of(records) == expected_offsets(f, options.selection, direction));
+    if (direction == Direction::kBackward) std::ranges::reverse(records);
+    CHECK(std::ranges::is_sorted(records, {}, &Record::timestamp_ms));
+  }
+}
+
 TEST_CASE("an empty topic needs no fetch, and a missing topic or partition is an error") {
   BrowseFixture f(3);
   const auto page = f.run(read_page(*f.admin, {.selection = {.topic = "t"}})).value();
