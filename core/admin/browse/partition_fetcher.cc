@@ -1,8 +1,11 @@
 #include "core/admin/browse/partition_fetcher.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <map>
 
+#include "core/admin/browse/topic_offsets.h"
 #include "core/admin/cluster.h"
 #include "core/admin/retries.h"
 #include "core/kafka/message/fetch.h"
@@ -10,22 +13,59 @@
 namespace kz::admin {
 namespace {
 
-// Kafka 4.0 removed the versions before 4. Versions from 13 on need topic IDs, which Kafka 2.7 does not have.
-constexpr int16_t kFetchVersionMin = 4, kFetchVersionMax = 12;
+// Kafka 4.0 removed the versions before 4. Version 13 needs topic IDs, which Kafka 2.7 does not have.
+constexpr int16_t kFetchVersionMin = 4, kFetchWithEpochs = 12, kFetchWithTopicIds = 13;
 // With min_bytes = 0 a broker responds at once. It only waits for records in tiered storage (KIP-405).
 constexpr int32_t kRemoteReadWaitMs = 500;
 
+struct RequestedPartition {
+  size_t index = 0;  // of the target
+  LeaderEpoch epoch = -1;
+  LeaderEpoch earlier_epoch = -1;  // set if the leader must confirm that it has the records of that epoch
+};
+
 struct LeaderFetch {
   kafka::FetchRequest request{};
-  std::map<TopicPartition, size_t> targets{};  // the index of each
+  std::map<TopicPartition, RequestedPartition> targets{};
+  std::map<kafka::Uuid, std::string> names{};  // of the topics
   Future<Result<kafka::FetchResponse>> response{};
 };
 
-void add_fetch_target(kafka::FetchRequest& request, const FetchTarget& target) {
-  auto& partition = topic_entry(request.topics, target.tp.topic).partitions.emplace_back();
+void add_fetch_target(LeaderFetch& fetch, const FetchTarget& target, kafka::Uuid topic_id,
+                      RequestedPartition requested) {
+  fetch.targets.emplace(target.tp, requested);
+  fetch.names.emplace(topic_id, target.tp.topic);
+  auto& topic = topic_entry(fetch.request.topics, target.tp.topic);
+  topic.topic_id = topic_id;
+  auto& partition = topic.partitions.emplace_back();
+  partition.current_leader_epoch = requested.epoch;
+  partition.last_fetched_epoch = requested.earlier_epoch;
   partition.partition = target.tp.partition;
   partition.fetch_offset = target.offset;
   partition.partition_max_bytes = target.max_bytes;
+}
+
+kafka::FetchRequest fetch_request_in(int16_t version, kafka::FetchRequest request) {
+  if (version >= kFetchWithEpochs) return request;
+  for (auto& topic : request.topics) {
+    for (auto& partition : topic.partitions) partition.current_leader_epoch = partition.last_fetched_epoch = -1;
+  }
+  return request;
+}
+
+// Returns whether the leader has responded to the check of the earlier epoch instead of returning records, and has
+// found no loss. Source: Partition.readRecords @ 3.9.1.
+AdminResult<bool> only_confirms_epoch(const kafka::FetchResponse::PartitionData& data, const FetchTarget& target) {
+  // This is also the response of a log without epochs. If the offset is the cause, the next fetch shows that.
+  if (data.error_code == kafka::ErrorCode::kOffsetOutOfRange) return true;
+  const Offset end = data.diverging_epoch.end_offset;
+  if (data.error_code != kafka::ErrorCode::kNone || end < 0) return false;
+  if (end >= target.offset) return true;
+  return std::unexpected(read_error(
+      target.tp, AdminError::of(kafka::ErrorCode::kOffsetOutOfRange,
+                                fmt::format("a new leader has truncated the log from offset {} to {}; the records from "
+                                            "offset {} on are new, and were not read",
+                                            target.offset, end, end))));
 }
 
 // With `authoritative`, the broker would have returned a batch if there were one.
@@ -49,9 +89,35 @@ Task<AdminResult<void>> PartitionFetcher::refresh() {
   const auto cluster = co_await describe_cluster(client_);  // updates the addresses of the brokers
   if (!cluster) co_return std::unexpected(cluster.error());
   KZ_CO_TRY(Topics fresh, co_await find_topics(client_, stale_));
-  for (auto& entry : fresh) topics_[entry.first] = std::move(entry.second);
+  for (auto& [name, topic] : fresh) {
+    client::TopicInfo& known = topics_[name];
+    if (topic.id.is_zero()) topic.id = known.id;  // the topic is missing for now
+    if (!known.id.is_zero() && topic.id != known.id) {
+      co_return std::unexpected(AdminError::of(
+          kafka::ErrorCode::kInconsistentTopicId,
+          fmt::format("topic '{}' was deleted and created again; the records of the new topic were not read", name)));
+    }
+    known = std::move(topic);
+  }
   stale_.clear();
   co_return AdminResult<void>();
+}
+
+LeaderEpoch PartitionFetcher::fetched_epoch(const TopicPartition& tp) const {
+  const auto found = fetched_epochs_.find(tp);
+  return found == fetched_epochs_.end() ? -1 : found->second;
+}
+
+std::expected<const client::PartitionInfo*, kafka::ErrorCode> PartitionFetcher::locate(const TopicPartition& tp) {
+  const client::TopicInfo& topic = topics_[tp.topic];
+  if (topic.error != kafka::ErrorCode::kNone) return std::unexpected(topic.error);
+  const auto found = topic.partitions.find(tp.partition);
+  if (found == topic.partitions.end()) return std::unexpected(kafka::ErrorCode::kUnknownTopicOrPartition);
+  const client::PartitionInfo& partition = found->second;
+  if (partition.leader < 0) return std::unexpected(kafka::ErrorCode::kLeaderNotAvailable);
+  const bool outdated = partition.leader_epoch >= 0 && partition.leader_epoch < fetched_epoch(tp);
+  if (outdated) return std::unexpected(kafka::ErrorCode::kFencedLeaderEpoch);
+  return &partition;
 }
 
 Task<AdminResult<std::vector<FetchOutcome>>> PartitionFetcher::fetch(std::vector<FetchTarget> targets,
@@ -64,27 +130,21 @@ Task<AdminResult<std::vector<FetchOutcome>>> PartitionFetcher::fetch(std::vector
   for (size_t i = 0; i < targets.size(); ++i) {
     const FetchTarget& target = targets[i];
     outcomes[i].chunk = {target.tp, {}, target.offset, target.offset, read_committed_, {}};
-    const client::TopicInfo& topic = topics_[target.tp.topic];
-    const auto found = topic.partitions.find(target.tp.partition);
-    if (topic.error != kafka::ErrorCode::kNone) {
-      outcomes[i].error = topic.error;
-    } else if (found == topic.partitions.end()) {
-      outcomes[i].error = kafka::ErrorCode::kUnknownTopicOrPartition;
-    } else if (found->second.leader < 0) {
-      outcomes[i].error = kafka::ErrorCode::kLeaderNotAvailable;
-    } else {
-      LeaderFetch& leader = fetches[found->second.leader];
-      add_fetch_target(leader.request, target);
-      leader.targets.emplace(target.tp, i);
+    const auto partition = locate(target.tp);
+    if (!partition) {
+      outcomes[i].error = partition.error();
+      continue;
     }
+    const LeaderEpoch epoch = (*partition)->leader_epoch, earlier = fetched_epoch(target.tp);
+    add_fetch_target(fetches[(*partition)->leader], target, topics_[target.tp.topic].id,
+                     {i, epoch, earlier < epoch ? earlier : -1});
   }
 
   // Client::send_each() would keep retrying a broker that is down, although its partitions have new leaders.
   client::KafkaClient& kafka_client = client_.calls().client();
-  const client::SendOptions options{.min_version = kFetchVersionMin,
-                                    .max_version = kFetchVersionMax,
-                                    .timeout_ms = static_cast<int32_t>(std::min<int64_t>(
-                                        kafka_client.config().request_timeout_ms, client_.api_timeout() / ms(1)))};
+  client::SendOptions options{.min_version = kFetchVersionMin,
+                              .timeout_ms = static_cast<int32_t>(std::min<int64_t>(
+                                  kafka_client.config().request_timeout_ms, client_.api_timeout() / ms(1)))};
   const TimePoint sent = client_.now().mono;
   for (auto& entry : fetches) {
     kafka::FetchRequest& request = entry.second.request;
@@ -92,14 +152,16 @@ Task<AdminResult<std::vector<FetchOutcome>>> PartitionFetcher::fetch(std::vector
     request.max_wait_ms = kRemoteReadWaitMs;
     request.max_bytes = static_cast<int32_t>(std::clamp<size_t>(total_bytes / fetches.size(), 1, INT32_MAX));
     request.isolation_level = read_committed_ ? 1 : 0;
-    kafka_client.send<kafka::FetchRequest, kafka::FetchResponse>(
-        entry.first, std::move(request), options,
+    options.max_version = entry.second.names.contains(kafka::Uuid()) ? kFetchWithEpochs : kFetchWithTopicIds;
+    kafka_client.send_versioned<kafka::FetchRequest, kafka::FetchResponse>(
+        entry.first, [stored = std::move(request)](int16_t version) { return fetch_request_in(version, stored); },
+        options,
         [done = entry.second.response.callback()](Result<kafka::FetchResponse> r, int16_t) { done(std::move(r)); });
   }
 
   int32_t throttle_ms = 0;
   for (auto& entry : fetches) {
-    const std::map<TopicPartition, size_t>& requested = entry.second.targets;
+    const std::map<TopicPartition, RequestedPartition>& requested = entry.second.targets;
     const auto wait = kafka_client.begin_wait("records from " + requested.begin()->first.text());
     const auto gave_up = std::make_shared<std::optional<client::Stall>>();
     wait->node = entry.first;
@@ -119,17 +181,27 @@ Task<AdminResult<std::vector<FetchOutcome>>> PartitionFetcher::fetch(std::vector
     }
     size_t first = targets.size();
     for (const auto& target : requested) {
-      first = std::min(first, target.second);
+      first = std::min(first, target.second.index);
       // A throttled response has no partitions (KIP-219).
-      if (response->throttle_time_ms > 0) outcomes[target.second].error = kafka::ErrorCode::kNone;
+      if (response->throttle_time_ms > 0) outcomes[target.second.index].error = kafka::ErrorCode::kNone;
     }
     throttle_ms = std::max(throttle_ms, response->throttle_time_ms);
     // A slow empty response may be a read from tiered storage that timed out.
     const bool prompt = response->throttle_time_ms == 0 && client_.now().mono - sent < ms(kRemoteReadWaitMs / 2);
     for (const auto& topic : response->responses) {
+      const std::string& name = topic.topic.empty() ? entry.second.names[topic.topic_id] : topic.topic;
       for (const auto& data : topic.partitions) {
-        const auto at = requested.find({topic.topic, data.partition_index});
-        if (at != requested.end()) read_fetched_partition(data, prompt && at->second == first, outcomes[at->second]);
+        const auto at = requested.find({name, data.partition_index});
+        if (at == requested.end()) continue;
+        const size_t i = at->second.index;
+        bool confirmed = false;
+        if (at->second.earlier_epoch >= 0) {
+          KZ_CO_TRY(confirmed, only_confirms_epoch(data, targets[i]));
+        }
+        outcomes[i].error = kafka::ErrorCode::kNone;
+        if (!confirmed) read_fetched_partition(data, prompt && i == first, outcomes[i]);
+        // A throttled read may return nothing without a check, not even the end of the log.
+        if (confirmed || outcomes[i].end >= 0) fetched_epochs_[at->first] = at->second.epoch;
       }
     }
   }

@@ -1,10 +1,15 @@
 // PartitionFetcher sends one round of Fetch requests to the leaders of some partitions. It does not retry: the caller
 // decides what to fetch again, and the next round then uses fresh metadata. The requests are not long polls, which
 // would delay other requests on the same connections.
+//
+// An offset names another record after an unclean election, and in a topic that has been created again. The requests
+// therefore carry the topic ID (KIP-516) and the leader epochs (KIP-320), if the broker supports them.
 // Owned by the Client's executor and not thread-safe.
 #pragma once
 #include <cstddef>
 #include <cstdint>
+#include <expected>
+#include <map>
 #include <set>
 #include <string>
 #include <utility>
@@ -40,7 +45,8 @@ class PartitionFetcher {
       : client_(client), topics_(std::move(metadata)), read_committed_(read_committed) {}
 
   // Returns one outcome per target, in the same order. A partition may occur only once. The responses have about
-  // `total_bytes` together. Fails if the metadata cannot be refreshed.
+  // `total_bytes` together. Fails if the metadata cannot be refreshed, if a topic has been created again, or if a log
+  // has been truncated below a target's offset since the previous fetch.
   Task<AdminResult<std::vector<FetchOutcome>>> fetch(std::vector<FetchTarget> targets, size_t total_bytes);
   // Makes the next round refresh the topic's metadata first.
   void invalidate(const std::string& topic) { stale_.insert(topic); }
@@ -48,10 +54,14 @@ class PartitionFetcher {
 
  private:
   Task<AdminResult<void>> refresh();
+  // Returns the metadata of a partition that can be fetched.
+  std::expected<const client::PartitionInfo*, kafka::ErrorCode> locate(const TopicPartition& tp);
+  LeaderEpoch fetched_epoch(const TopicPartition& tp) const;
 
   Client& client_;
   Topics topics_;
   std::set<std::string> stale_;
+  std::map<TopicPartition, LeaderEpoch> fetched_epochs_;  // the leader epoch of each partition's last response
   bool read_committed_;
 };
 

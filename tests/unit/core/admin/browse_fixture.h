@@ -33,6 +33,7 @@ struct FakeLog {
   std::vector<Entry> entries{};
   std::vector<Aborted> aborted{};
   Offset start = 0, end = 0;
+  Offset epoch_start = 0;  // where the current leader's epoch starts
 
   // The offsets of `records` are relative to the end of the log.
   void append(std::vector<Entry> records, kafka::BatchOptions options = {}) {
@@ -109,8 +110,25 @@ struct BrowseFixture {
     size_t total = 0;
     for (const auto& wanted : request.topics[0].partitions) {
       const FakeLog& partition = logs.at(wanted.partition);
-      auto& p = topic_entry(response.responses, "t").partitions.emplace_back();
+      auto& topic = topic_entry(response.responses, "t");
+      topic.topic_id = request.topics[0].topic_id;
+      auto& p = topic.partitions.emplace_back();
       p.partition_index = wanted.partition;
+      if (!topic.topic_id.is_zero() && topic.topic_id != brokers.cluster.topics[0].topic_id) {
+        p.error_code = kafka::ErrorCode::kUnknownTopicId;
+        continue;
+      }
+      const LeaderEpoch epoch = brokers.cluster.topics[0].partitions.at(wanted.partition).leader_epoch;
+      if (wanted.current_leader_epoch >= 0 && wanted.current_leader_epoch < epoch) {
+        p.error_code = kafka::ErrorCode::kFencedLeaderEpoch;
+        continue;
+      }
+      // The previous leader wrote nothing that this one has, so the epochs diverge even if no record is lost.
+      if (wanted.last_fetched_epoch >= 0 && wanted.last_fetched_epoch < epoch) {
+        p.diverging_epoch = {wanted.last_fetched_epoch - 1, partition.epoch_start};
+        p.high_watermark = p.last_stable_offset = partition.end;
+        continue;
+      }
       const bool in_range = wanted.fetch_offset >= partition.start && wanted.fetch_offset <= partition.end;
       p.error_code = in_range ? fetch_error : kafka::ErrorCode::kOffsetOutOfRange;
       if (p.error_code != kafka::ErrorCode::kNone) continue;

@@ -275,6 +275,52 @@ TEST_CASE("a following scan survives a leader change and a canceled call") {
   CHECK(f.run(scan->next({}), ms(500)).error().message == "the user lacks the Read permission on topic 't'");
 }
 
+TEST_CASE("a scan never continues at an offset that names another record") {
+  BrowseFixture f(1);
+  auto& topic = f.brokers.cluster.topics[0];
+  topic.topic_id = {1, 1};
+  append_plain(f.logs[0], 10);
+  ScanOptions options{.selection = {.topic = "t"}, .follow = true};
+  SUBCASE("from the beginning") {}
+  SUBCASE("from the end") { options.start = LogPosition::end(); }
+  const auto scan = f.run(RecordScan::open(*f.admin, options)).value();
+  const auto next_records = [&] {
+    AdminResult<std::vector<Record>> records;
+    for (int i = 0; i < 5 && records && records->empty(); ++i) records = f.run(scan->next({}), ms(500));
+    return records;
+  };
+  CHECK(next_records().value().size() == (options.start ? 0 : 10));
+
+  // A clean election.
+  ++topic.partitions[0].leader_epoch;
+  f.logs[0].epoch_start = 10;
+  append_plain(f.logs[0], 2);
+  CHECK(offsets_of(next_records().value()) == SeenOffsets{{0, {10, 11}}});
+
+  // An unclean election, after which the log grows beyond the scan's position.
+  ++topic.partitions[0].leader_epoch;
+  f.logs[0].epoch_start = 5;
+  append_plain(f.logs[0], 2);
+  const auto truncated = next_records();
+  REQUIRE_FALSE(truncated);
+  CHECK(truncated.error().message.contains("t-0: a new leader has truncated the log from offset 12 to 5"));
+}
+
+TEST_CASE("a scan does not continue in a topic that has been created again") {
+  BrowseFixture f(1);
+  f.brokers.cluster.topics[0].topic_id = {1, 1};
+  append_plain(f.logs[0], 3);
+  const auto scan = f.run(RecordScan::open(*f.admin, {.selection = {.topic = "t"}, .follow = true})).value();
+  CHECK(f.run(scan->next({}))->size() == 3);
+  f.brokers.cluster.topics[0].topic_id = {2, 2};
+  f.logs[0] = {};
+  append_plain(f.logs[0], 5);
+  CHECK(f.run(scan->next({}), ms(500)).value().empty());
+  const auto records = f.run(scan->next({}), ms(500));
+  REQUIRE_FALSE(records);
+  CHECK(records.error().message.starts_with("topic 't' was deleted and created again"));
+}
+
 // Makes broker 1 the leader of partition 0. It never becomes ready.
 void lead_from_dead_broker(BrowseFixture& f, bool hangs) {
   f.brokers.cluster.brokers.push_back({1, "dead", 1001, std::nullopt});
