@@ -379,7 +379,10 @@ Task<AdminResult<void>> RecordScan::Impl::back_off(TopicPartition tp, kafka::Err
   }
   const auto known = topic_partitions().find(tp.partition);
   const BrokerId leader = known == topic_partitions().end() ? client::kNoNode : known->second.leader;
-  const bool allowed = retries_->allow("records", code, leader, tp);
+  // A broker usually takes many partitions offline. The scan waits for only the first of them.
+  const bool offline = leader < 0 && known != topic_partitions().end() && !known->second.can_have_leader();
+  const bool waited = offline && !options_.follow && !left_out_.empty();
+  const bool allowed = retries_->allow("records", code, leader, tp) && !waited;
   const bool unknown = code == kafka::ErrorCode::kUnknownTopicOrPartition;
   if (unknown ? client_.now().mono - failing_since_ >= kUnknownTopicGrace : !allowed) {
     AdminError error = read_error(tp, unknown ? AdminError::of(code) : retries_->error());
@@ -390,6 +393,7 @@ Task<AdminResult<void>> RecordScan::Impl::back_off(TopicPartition tp, kafka::Err
     left_out_start_[tp.partition] = failed->start();
     left_out_cursor_[tp.partition] = failed->cursor();
     partitions_.erase(failed);
+    co_return AdminResult<void>();
   }
   co_await client_.sleep(kScanRetryBackoff);
   co_return AdminResult<void>();

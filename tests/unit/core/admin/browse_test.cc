@@ -328,6 +328,22 @@ void lead_from_dead_broker(BrowseFixture& f, bool hangs) {
   (hangs ? f.connector.silent : f.connector.refuse) = [](const std::string& host, uint16_t) { return host == "dead"; };
 }
 
+TEST_CASE("a scan waits only once for the partitions that go offline together") {
+  BrowseFixture f(6);
+  for (FakeLog& log : f.logs) append_plain(log, 2);
+  f.admin->set_timeout(1000);
+  const auto scan = f.run(RecordScan::open(*f.admin, {.selection = {.topic = "t"}, .skip_unavailable = true})).value();
+  for (auto& partition : f.brokers.cluster.topics[0].partitions) {
+    ++partition.leader_epoch;
+    if (partition.partition_index == 0) continue;
+    partition.leader_id = -1;
+    partition.offline_replicas = partition.isr_nodes;
+  }
+  size_t records = 0;
+  for (int i = 0; i < 20 && !scan->done(); ++i) records += f.run(scan->next({}), ms(100)).value().size();
+  CHECK((scan->done() && records == 2 && scan->left_out().size() == 5));
+}
+
 TEST_CASE("an offset lookup follows a failover, and then leaves the dead leader alone") {
   for (const bool hangs : {false, true}) {
     BrowseFixture f(2);
