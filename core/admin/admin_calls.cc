@@ -4,6 +4,7 @@
 
 #include "core/admin/controllers.h"
 #include "core/client/broker_release.h"
+#include "core/kafka/api.h"
 #include "core/kafka/message/describe_cluster.h"
 #include "core/kafka/message/metadata.h"
 
@@ -20,6 +21,13 @@ ErrorCode missing_target_error(const Route& route) {
   if (route.coordinated()) return ErrorCode::kCoordinatorNotAvailable;
   if (route.to == Route::To::kController) return ErrorCode::kNotController;
   return route.to == Route::To::kLeader ? ErrorCode::kLeaderNotAvailable : ErrorCode::kBrokerNotAvailable;
+}
+
+// Whether a request that is addressed to a broker is meant for it only as the coordinator of several groups.
+bool is_for_group_coordinator(const AnyRequest& request) {
+  using enum kafka::ApiKey;
+  const auto key = static_cast<kafka::ApiKey>(request.api_key);
+  return key == kDescribeGroups || key == kConsumerGroupDescribe || key == kOffsetFetch || key == kDeleteGroups;
 }
 
 }  // namespace
@@ -347,6 +355,10 @@ void AdminCalls::on_located(const CallPtr& call) {
   call->stale = false;
   if (target(*call) != client::kNoNode) return attempt(call);
   const Route& route = call->route;
+  // The groups of a broker that has left the cluster move to several others, so the caller must divide them again.
+  if (route.to == Route::To::kBroker && is_for_group_coordinator(call->request)) {
+    return finish(*call, std::unexpected(AdminError::of(ErrorCode::kCoordinatorNotAvailable)));
+  }
   note(*call, route.to == Route::To::kBroker ? route.broker : client::kNoNode, missing_target_error(route));
   retry(call);
 }

@@ -129,7 +129,8 @@ Task<ByGroup<Value>> send_to_group_coordinators(Client& client, const char* name
         continue;
       }
       for (const auto& id : round) {
-        if (groups[id] == entry.first) results.insert_or_assign(id, std::unexpected(entry.second.error()));
+        if (groups[id] != entry.first || retry_if_moved(id, entry.second.error().kafka_error)) continue;
+        results.insert_or_assign(id, std::unexpected(entry.second.error()));
       }
     }
     if (!pending.empty()) co_await client.sleep(kCoordinatorBackoff);

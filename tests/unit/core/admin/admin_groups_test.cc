@@ -100,6 +100,16 @@ struct GroupsFixture {
   }
 };
 
+TEST_CASE("a request for groups follows them when their coordinator dies") {
+  GroupsFixture f;
+  f.brokers.cluster.brokers.push_back({1, "dead", 1001, std::nullopt});
+  f.connector.refuse = [](const std::string& host, uint16_t) { return host == "dead"; };
+  f.executor.after(ms(500), [&f] { f.brokers.cluster.brokers.pop_back(); });
+  const GroupSet groups{{"a", 1}, {"b", 0}};
+  SUBCASE("descriptions") { CHECK(f.run(describe_groups(*f.admin, groups)).at("a").value().coordinator.id == 0); }
+  SUBCASE("offsets") { CHECK(f.run(fetch_committed_offsets(*f.admin, groups)).at("a").value().size() == 1); }
+}
+
 TEST_CASE("a group that is not classic is described by ConsumerGroupDescribe") {
   using Response = kafka::ConsumerGroupDescribeResponse;
   GroupsFixture f;
