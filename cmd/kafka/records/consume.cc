@@ -348,9 +348,6 @@ std::string empty_result_text(const ConsumeSettings& plan, const admin::ScanProg
 }
 
 void print_scan_notices(const ConsumeSettings& plan, const admin::ScanProgress& progress, bool finished, bool empty) {
-  if (progress.offsets_expired > 0) {
-    fmt::print(stderr, "kz consume: retention deleted {} offsets before they were read\n", progress.offsets_expired);
-  }
   if (!finished) return;
   if (!plan.scan.stop && progress.offsets_held > 0) {
     hint("an open transaction holds back newer records; --isolation-level read_uncommitted shows them");
@@ -378,7 +375,12 @@ Done scan_and_print(Tool& tool, const ConsumeSettings& plan, ContentDecoder& dec
       ++current;
       continue;
     }
+    const int64_t expired_before = scan.progress().offsets_expired;
     KZ_TRY(auto records, next_records(tool, scan, decoder, plan.limit - printer.count()));
+    // At once, because only a signal ends --follow.
+    if (const int64_t expired = scan.progress().offsets_expired - expired_before; expired > 0) {
+      fmt::print(stderr, "kz consume: retention deleted {} offsets before they were read\n", expired);
+    }
     for (admin::Record& record : records) {
       if (printer.count() < plan.limit) printer.print_if_selected(decoder, std::move(record));
     }
@@ -391,7 +393,6 @@ Done scan_and_print(Tool& tool, const ConsumeSettings& plan, ContentDecoder& dec
     const admin::ScanProgress progress = scan->progress();
     total.records_scanned += progress.records_scanned;
     total.offsets_total = saturating_add(total.offsets_total, progress.offsets_total);
-    total.offsets_expired += progress.offsets_expired;
     total.offsets_held += progress.offsets_held;
   }
   const bool finished = std::ranges::all_of(scans, [](const auto& scan) { return scan->done(); });
