@@ -348,20 +348,6 @@ int start(const Invocation& invocation, const Parsed&) {
   return 1;
 }
 
-// Finds Apache and kz brokers the way Apache's script does, plus kz brokers that have not set their process title yet.
-std::vector<pid_t> brokers() {
-  std::vector<pid_t> found = find_processes({"java", "kafka.Kafka"});
-  for (const pid_t pid : find_processes({"kafka-server-start"})) {
-    char target[4096];
-    const ssize_t n = ::readlink(("/proc/" + std::to_string(pid) + "/exe").c_str(), target, sizeof target);
-    if (n <= 0) continue;
-    std::string_view exe(target, static_cast<size_t>(n));
-    exe.remove_prefix(exe.rfind('/') + 1);
-    if (exe.starts_with("kz") && std::ranges::find(found, pid) == found.end()) found.push_back(pid);
-  }
-  return found;
-}
-
 int stop(const Invocation& invocation, const Parsed&) {
   if (!invocation.args.empty() && invocation.args[0] == "--help") {
     std::fputs(command_help(invocation).c_str(), stdout);
@@ -374,7 +360,7 @@ int stop(const Invocation& invocation, const Parsed&) {
                  argument.c_str());
     return 1;
   }
-  return signal_servers("kafka", brokers(), process_variable("SIGNAL"));
+  return signal_servers("kafka", find_servers("kafka.Kafka", {"kafka-server-start"}), process_variable("SIGNAL"));
 }
 
 }  // namespace

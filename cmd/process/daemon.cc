@@ -14,6 +14,7 @@
 #include <chrono>
 #include <cstdio>
 #include <cstring>
+#include <filesystem>
 #include <sstream>
 #include <thread>
 #include <utility>
@@ -214,6 +215,24 @@ std::vector<pid_t> find_processes(const std::vector<std::string>& words) {
     if (!line.empty() && all && process_alive(pid)) found.push_back(pid);
   }
   std::sort(found.begin(), found.end());
+  return found;
+}
+
+std::vector<pid_t> find_servers(const std::string& main_class, const std::vector<std::string>& commands) {
+  std::vector<pid_t> found = find_processes({"java", main_class});
+  for (const std::string& command : commands) {
+    for (const pid_t pid : find_processes({command})) {
+      std::error_code ignored;
+      const auto program = std::filesystem::read_symlink("/proc/" + std::to_string(pid) + "/exe", ignored);
+      if (!program.filename().string().starts_with("kz")) continue;  // such as an editor
+
+      // The name of a command can also be that of a host, a directory or a topic.
+      const std::string line = command_line_of(pid) + " ";
+      const bool runs_command = line.contains("kz " + command + " ") || line.contains(command + ".sh ") ||
+                                line.substr(0, line.find(' ')).ends_with(command);
+      if (runs_command && std::ranges::count(found, pid) == 0) found.push_back(pid);
+    }
+  }
   return found;
 }
 

@@ -73,6 +73,10 @@ bool process_alive(pid_t pid);  // false for zombies
 std::string command_line_of(pid_t pid);
 // Returns the other processes whose command line contains all of the words, in any order.
 std::vector<pid_t> find_processes(const std::vector<std::string>& words);
+// Returns the servers that Apache's stop script finds by `main_class`. kz's process title has that class too, unless
+// the server is still starting or the title was truncated, so this also returns the kz processes that run one of
+// `commands`.
+std::vector<pid_t> find_servers(const std::string& main_class, const std::vector<std::string>& commands);
 // Waits for the process to exit. Returns false on timeout.
 bool wait_for_exit(pid_t pid, int timeout_ms);
 // Does the work of Apache's `kind`-server-stop.sh, and prints its errors. `signal_name` is an argument of `kill -s`, or

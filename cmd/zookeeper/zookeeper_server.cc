@@ -2,7 +2,6 @@
 // Source: bin/zookeeper-server-start.sh, bin/zookeeper-server-stop.sh, bin/kafka-run-class.sh @ 3.4.0.
 #include <unistd.h>
 
-#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
@@ -81,28 +80,13 @@ int start_script(const Invocation& invocation, const Parsed&) {
   return 1;
 }
 
-// Apache's script looks for java processes that run QuorumPeerMain. That also finds kz servers after they have set
-// their process title. Servers that are still starting are found by their command names.
-std::vector<pid_t> running_servers() {
-  std::vector<pid_t> all = find_processes({"java", "QuorumPeerMain"});
-  for (const char* name : {"zookeeper-server-start", "zkServer", "zk-server"}) {
-    for (const pid_t pid : find_processes({name})) {
-      // Match the program itself, not a shell or editor that has the name among its arguments.
-      const std::string line = command_line_of(pid);
-      const std::string program = line.substr(0, line.find(' '));
-      const bool ours = program.find(name) != std::string::npos || program.ends_with("/kz") || program == "kz";
-      if (ours && std::ranges::find(all, pid) == all.end()) all.push_back(pid);
-    }
-  }
-  return all;
-}
-
 int stop_script(const Invocation& invocation, const Parsed&) {
   if (!invocation.args.empty() && (invocation.args[0] == "--help" || invocation.args[0] == "-h")) {
     std::fputs(command_help(invocation).c_str(), stdout);
     return 0;
   }
-  return signal_servers("zookeeper", running_servers(), process_variable("SIGNAL"));
+  const auto servers = find_servers("QuorumPeerMain", {"zookeeper-server-start", "zkServer", "zk-server"});
+  return signal_servers("zookeeper", servers, process_variable("SIGNAL"));
 }
 
 constexpr Option kStartOptions[] = {

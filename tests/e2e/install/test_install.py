@@ -267,6 +267,25 @@ def test_the_stop_scripts_send_only_the_requested_signal(kz, command, signal, st
     assert done.stdout.split() == statuses.split()
 
 
+def test_the_stop_scripts_spare_a_process_that_only_mentions_their_command(kz, tmp_path):
+    (tmp_path / "zoo.cfg").write_text(f"dataDir={tmp_path}\nclientPort=2181\nadmin.enableServer=false\n")
+    (tmp_path / "java.env").write_text(f"ZOO_LOG_DIR='{tmp_path}'\n")
+    # Without an environment, the server has no room for its process title.
+    script = """
+        ip link set lo up
+        env -i "$0" zk-server --config "$1" start > /dev/null
+        sleep 600 | "$0" zk-cli -server localhost/zk-server/kafka-server-start > "$1/shell" &
+        until grep -q SyncConnected "$1/shell"; do :; done
+        "$0" kafka-server-stop; echo $?
+        "$0" zookeeper-server-stop; echo $?
+        until "$0" zk-server status "$1/zoo.cfg" | grep -q 'not running'; do :; done
+        pgrep -cf 'zk-cli -server [l]ocalhost/zk-server/kafka-server-start$'
+    """
+    namespace = namespaces.unshare("-n", "-p", "--mount-proc", "--kill-child")
+    done = kzlib.run(*namespace, "bash", "-c", script, kz, tmp_path)
+    assert done.stdout.splitlines() == ["No kafka server to stop", "1", "0", "1"]
+
+
 def test_daemons_start_and_stop(home, tmp_path, isolated):
     """Runs zkServer.sh and kafka-server-start.sh -daemon as the deployment scenarios do. Checks status, stop and the
     file locations."""
