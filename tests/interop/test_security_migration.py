@@ -12,7 +12,7 @@ SASL = "authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvid
 ZNODES = [
     "admin/delete_topics", "brokers/ids/0", "brokers/topics/t/partitions/0/state", "cluster/id", "config/changes",
     "config/topics/t", "config/users/alice", "controller", "controller_epoch", "consumers/g/offsets",
-    "delegation_token/tokens", "kafka-acl/Topic/t", "others",
+    "delegation_token/tokens", "feature", "kafka-acl/Topic/t", "others",
 ]  # fmt: skip
 
 

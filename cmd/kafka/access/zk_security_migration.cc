@@ -22,7 +22,7 @@ constexpr const char* kMigrationHelp =
     "ZooKeeper Migration Tool Help. This tool updates the ACLs of znodes as part of the process of setting up "
     "ZooKeeper authentication.";
 
-// Source: ZkData.SecureRootPaths.
+// Source: ZkData.SecureRootPaths @ 3.9.1.
 constexpr const char* kSecureRoots[] = {"/admin",
                                         "/brokers",
                                         "/cluster",
@@ -35,6 +35,7 @@ constexpr const char* kSecureRoots[] = {"/admin",
                                         "/delegation_token",
                                         "/kafka-acl-extended",
                                         "/migration",
+                                        "/feature",
                                         "/kafka-acl",
                                         "/kafka-acl-changes",
                                         "/kafka-acl-extended/prefixed",
@@ -89,8 +90,13 @@ class ZnodeMigration {
       }
     }
     for (const std::string path : kSecureRoots) {
-      // Only the broker that becomes the controller may create /controller.
-      if (admin::znode_code(zk_.get(path)) == KeeperCode::kNoNode && path != "/controller") zk_.create(path, "");
+      // Brokers cannot elect a controller, or cannot start, if one of these exists without data.
+      const bool created_by_controller = path == "/controller" || path == "/controller_epoch" || path == "/feature";
+      if (std::ranges::count(missing, path) > 0 && !created_by_controller) {
+        const KeeperCode code = zk_.create(path, "");
+        if (code != KeeperCode::kOk && code != KeeperCode::kNodeExists)
+          return std::unexpected(keeper_error(code, path));
+      }
       KZ_RETURN_IF_ERROR(set_acl_recursively(path));
     }
     return {};

@@ -155,6 +155,20 @@ def test_kafka_tools_fail_immediately_on_a_wrong_password(kz, jaas, ours, tool):
     )
 
 
+def test_security_migration_covers_the_feature_znode_and_fails_without_the_chroot(kz, jaas, ours):
+    def migrate(status):
+        words = "--zookeeper.acl", "secure", "--zookeeper.connect", ours.address + "/migrated"
+        return run(kz, "zookeeper-security-migration.sh", *words, env={"KAFKA_OPTS": jaas["client"]}, check=status)
+
+    assert "NoNode" in migrate(1).stderr
+    cli(kz, ours.address, "create", "/migrated", flags=jaas["client"])
+    migrate(0)
+    for name in "controller_epoch", "feature":  # the tool has left these to the controller
+        cli(kz, ours.address, "create", "/migrated/" + name, flags=jaas["client"])
+    migrate(0)
+    assert "'sasl,'bob" in cli(kz, ours.address, "getAcl", "/migrated/feature", flags=jaas["client"]).stdout
+
+
 def test_invalid_jaas_files_are_reported(kz, tmp_path):
     config = tmp_path / "zoo.cfg"
     jaas = tmp_path / "jaas.conf"
