@@ -109,7 +109,7 @@ Done store_scram_users(const ServerPlan& broker) {
       text = sasl::encode_scram_credential(
           sasl::make_scram_credential(mechanism, salted, salt, sasl::kScramIterationsMin));
     }
-    if (stored != before) KZ_RETURN_IF_ERROR(znodes->change_config("users", entity, stored));
+    if (stored != before) KZ_RETURN_IF_ERROR(znodes->change_config("users", entity, before, stored));
   }
   return {};
 }

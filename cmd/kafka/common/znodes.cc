@@ -204,11 +204,28 @@ std::expected<config::ConfigMap, ToolError> Znodes::config(const std::string& ty
   return std::move(*map);
 }
 
-Done Znodes::change_config(const std::string& type, const std::string& entity, const config::ConfigMap& config) {
+Done Znodes::change_config(const std::string& type, const std::string& entity, const config::ConfigMap& before,
+                           const config::ConfigMap& after) {
   const std::string path = zkpath::config(type, entity);
-  if (auto c = set_or_create(path, zkdata::encode_config(config)); c != KeeperCode::kOk) {
-    return std::unexpected(keeper_error(c, path));
+  for (;;) {
+    const auto found = get(path);
+    KZ_TRY(const admin::Znode node, empty_if_absent(found));
+    auto current = zkdata::decode_config(node.data.value_or(""));
+    if (!current) return std::unexpected(illegal_argument(broker::invalid_config_message(path)));
+
+    std::erase_if(*current,
+                  [&](const auto& entry) { return before.contains(entry.first) && !after.contains(entry.first); });
+    for (const auto& [key, value] : after) {
+      if (!before.contains(key) || before.at(key) != value) (*current)[key] = value;
+    }
+
+    const std::string json = zkdata::encode_config(*current);
+    const KeeperCode code = found ? set(path, json, node.stat.version) : create(path, json);
+    if (code == KeeperCode::kOk) break;
+    if (code != (found ? KeeperCode::kBadVersion : KeeperCode::kNodeExists))
+      return std::unexpected(keeper_error(code, path));
   }
+
   const KeeperCode c = create(zkpath::kConfigChangePrefix, zkdata::encode_config_change(type + "/" + entity),
                               zk::CreateMode::kPersistentSequential);
   if (c != KeeperCode::kOk) return std::unexpected(keeper_error(c, zkpath::kConfigChangePrefix));

@@ -53,8 +53,10 @@ class Znodes {
   std::expected<std::vector<kafka::BrokerRack>, ToolError> live_brokers(bool rack_aware);
   // Reads a dynamic configuration. See zkpath::config() for `type` and `entity`.
   std::expected<config::ConfigMap, ToolError> config(const std::string& type, const std::string& entity);
-  // Writes a dynamic configuration and creates the change notification for the brokers.
-  Done change_config(const std::string& type, const std::string& entity, const config::ConfigMap& config);
+  // Writes the keys of a dynamic configuration that differ between `before` and `after`, and creates the change
+  // notification for the brokers. Keeps what others have written to the other keys since `before` was read.
+  Done change_config(const std::string& type, const std::string& entity, const config::ConfigMap& before,
+                     const config::ConfigMap& after);
 
   Rng& rng() { return runtime_.rng(); }
 

@@ -130,7 +130,7 @@ class ZkConfigs {
       context_.print_notice("Would " + planned + ".");
       return {};
     }
-    KZ_RETURN_IF_ERROR(zk_.change_config(entity.root.type, entity.path(), configs));
+    KZ_RETURN_IF_ERROR(zk_.change_config(entity.root.type, entity.path(), stored, configs));
     context_.print_notice("Completed updating config for entity: " + entity.text() + ".");
     return {};
   }

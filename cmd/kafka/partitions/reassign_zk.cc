@@ -112,26 +112,24 @@ class ZkReassignments {
     out_.line(kVerifyForThrottle);
     const auto leaders = admin::leader_throttles(moves), followers = admin::follower_throttles(moves);
     for (const auto& [topic, replicas] : leaders) {
-      KZ_TRY(auto config, zk_.config("topics", topic));
-      config[admin::kLeaderThrottledReplicas] = replicas;
-      config[admin::kFollowerThrottledReplicas] = followers.at(topic);
-      KZ_RETURN_IF_ERROR(zk_.change_config("topics", topic, config));
+      const config::ConfigMap lists{{admin::kLeaderThrottledReplicas, replicas},
+                                    {admin::kFollowerThrottledReplicas, followers.at(topic)}};
+      KZ_RETURN_IF_ERROR(zk_.change_config("topics", topic, {}, lists));
     }
-    for (const BrokerId id : admin::moving_brokers(moves)) {
-      KZ_TRY(auto config, zk_.config("brokers", std::to_string(id)));
-      config[admin::kLeaderThrottledRate] = config[admin::kFollowerThrottledRate] = std::to_string(rate);
-      KZ_RETURN_IF_ERROR(zk_.change_config("brokers", std::to_string(id), config));
-    }
+    const config::ConfigMap rates{{admin::kLeaderThrottledRate, std::to_string(rate)},
+                                  {admin::kFollowerThrottledRate, std::to_string(rate)}};
+    for (const BrokerId id : admin::moving_brokers(moves))
+      KZ_RETURN_IF_ERROR(zk_.change_config("brokers", std::to_string(id), {}, rates));
     put_throttle(out_, rate);
     return {};
   }
 
   // Removes these keys from the config of an entity. Writes nothing if none of them is set.
   Done clear(const std::string& type, const std::string& entity, std::initializer_list<const char*> keys) {
-    KZ_TRY(auto config, zk_.config(type, entity));
-    size_t found = 0;
-    for (const char* key : keys) found += config.erase(key);
-    return found == 0 ? Done{} : zk_.change_config(type, entity, config);
+    KZ_TRY(const auto before, zk_.config(type, entity));
+    config::ConfigMap after = before;
+    for (const char* key : keys) after.erase(key);
+    return after == before ? Done{} : zk_.change_config(type, entity, before, after);
   }
 
   Done clear_throttles(const admin::ReassignmentSpec& file) {

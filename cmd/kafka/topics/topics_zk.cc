@@ -241,7 +241,7 @@ class ZkTopics {
     for (const auto& k : options_.delete_configs) map.erase(k);
     KZ_RETURN_IF_ERROR(check_topic_config(map, stored));
     if (dry_run() && context_.confirm("change the configuration of topic " + t)) return {};
-    KZ_RETURN_IF_ERROR(zk_.change_config("topics", t, map));
+    KZ_RETURN_IF_ERROR(zk_.change_config("topics", t, stored, map));
     out_.line("Updated config for topic " + t + ".");
     return {};
   }
@@ -254,6 +254,17 @@ class ZkTopics {
     out_.line(
         "WARNING: If partitions are increased for a topic that has a key, the partition logic or ordering of the "
         "messages will be affected");
+    for (;;) {
+      KZ_TRY(const bool done, try_add_partitions(t));
+      if (done) return {};
+    }
+  }
+
+  // Returns false if the topic's znode has changed since it was read. The controller writes to it during a reassignment
+  // and when it assigns the topic id.
+  std::expected<bool, ToolError> try_add_partitions(const std::string& t) {
+    const std::string path = zkpath::topic(t);
+    const int32_t version = zk_.get(path).value_or(admin::Znode()).stat.version;  // not newer than `node`
     KZ_TRY(auto node, zk_.topic(t));
     if (!node || node->partitions.empty()) {
       return api_error(ErrorCode::kInvalidTopicException, "The topic " + t + " does not exist");
@@ -285,13 +296,19 @@ class ZkTopics {
       for (const auto& b : brokers) available.push_back(b.id);
       if (auto e = broker::check_added_assignment(added, first.size(), available); !e.ok()) return api_error(e);
     }
-    if (dry_run() && context_.confirm(add_partitions_action_text({t}, *options_.partitions))) return {};
+    if (dry_run() && context_.confirm(add_partitions_action_text({t}, *options_.partitions))) return true;
     for (auto& [index, ids] : added) node->partitions[index].replicas = ids;
-    const std::string path = zkpath::topic(t);
-    if (auto c = zk_.set_or_create(path, zkdata::encode_topic(*node)); c != KeeperCode::kOk)
-      return keeper_failure(c, path);
+    const std::string json = zkdata::encode_topic(*node);
+    const KeeperCode code = zk_.set(path, json, version);
+    if (code == KeeperCode::kBadVersion) {
+      // A write that is resent after a connection loss fails although it was applied.
+      KZ_TRY(const std::string stored, zk_.content(path));
+      if (stored != json) return false;
+    } else if (code != KeeperCode::kOk) {
+      return keeper_failure(code, path);
+    }
     out_.line("Adding partitions succeeded!");
-    return {};
+    return true;
   }
 
   Znodes& zk_;
