@@ -185,7 +185,8 @@ Fallible<void> check_topic_usage(const Parsed& p, bool zookeeper) {
   rules.reject_if(p.has("describe") && p.has("if-exists") && !p.has("topic") && !p.has("topic-id"),
                   "--topic or --topic-id is required to describe a topic");
   if (!p.has("list") && !p.has("describe")) rules.require({"topic"});
-  if (p.has("create") && zookeeper && !p.has("replica-assignment")) rules.require({"partitions", "replication-factor"});
+  if (p.has("create") && zookeeper && p.get("replica-assignment").empty())
+    rules.require({"partitions", "replication-factor"});
   if (p.has("alter") && !zookeeper) {
     rules.reject_if(p.has("config"),
                     "Option combination \"[bootstrap-server],[config]\" can't be used with option \"[alter]\" (the "
