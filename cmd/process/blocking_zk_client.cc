@@ -6,6 +6,7 @@
 #include "cmd/process/wait_policy.h"
 #include "core/client/peer_hint.h"
 #include "core/text/copy_mistakes.h"
+#include "core/text/duration.h"
 
 namespace kz::cmd {
 
@@ -15,9 +16,10 @@ void BlockingZkClient::open(client::ZkClientConfig config) {
     seen_.clear();
     check_waiter_ = nullptr;
     connect_ = config.connect;
+    retries_requests_ = config.retry_lost;
     if (wait_policy().reports && callbacks_.on_hint) {
       if (const std::string advice = chroot_advice(connect_); !advice.empty()) callbacks_.on_hint(advice);
-      check_stall(0, {});
+      check_stall(0, {}, false);
       broker_probe_.emplace(runtime_.connector(), runtime_.executor(), connect_, [this](const std::string& line) {
         hinted_ = true;
         callbacks_.on_hint(line);
@@ -50,13 +52,15 @@ void BlockingZkClient::open(client::ZkClientConfig config) {
   });
 }
 
-void BlockingZkClient::check_stall(uint64_t earlier_wait, TimePoint since) {
+void BlockingZkClient::check_stall(uint64_t earlier_wait, TimePoint since, bool reported) {
   const uint64_t wait = waiting_;
   const TimePoint now = runtime_.executor().now().mono;
-  if (wait == 0 || wait != earlier_wait) since = now;
+  if (wait == 0 || wait != earlier_wait) {
+    since = now;
+    reported = false;
+  }
   // A wait is noticed up to one interval late.
-  if (now - since >= kReportStallAfter - kStallPollInterval) {
-    since = TimePoint::max();
+  if (now - since >= kReportStallAfter - kStallPollInterval && !std::exchange(reported, true)) {
     if (client_->connected()) {
       callbacks_.on_hint("waiting for a response from ZooKeeper at " + connect_ + "; see the server's log");
     } else if (client_->logging_in()) {
@@ -67,7 +71,14 @@ void BlockingZkClient::check_stall(uint64_t earlier_wait, TimePoint since) {
                                                                     : client::no_session_hint(closing_server_)));
     }
   }
-  stall_timer_ = runtime_.executor().after(kStallPollInterval, [this, wait, since] { check_stall(wait, since); });
+  // Nothing else ends a request that is resent on every new connection.
+  if (const auto timeout = wait_policy().timeout; timeout && retries_requests_ && now - since > *timeout) {
+    callbacks_.on_hint("gave up after " + format_duration_ms(*timeout / ms(1)) + " waiting for ZooKeeper at " +
+                       connect_);
+    client_->expire_session_locally();
+  }
+  stall_timer_ = runtime_.executor().after(kStallPollInterval,
+                                           [this, wait, since, reported] { check_stall(wait, since, reported); });
 }
 
 bool BlockingZkClient::unreachable() {

@@ -65,7 +65,7 @@ class BlockingZkClient {
     ~Waiting() { owner.waiting_ = 0; }
     BlockingZkClient& owner;
   };
-  void check_stall(uint64_t earlier_wait, TimePoint since);
+  void check_stall(uint64_t earlier_wait, TimePoint since, bool reported);
 
   ToolRuntime& runtime_;
   Callbacks callbacks_;
@@ -76,6 +76,7 @@ class BlockingZkClient {
   std::set<std::string> unreachable_servers_;
   std::string closing_server_;  // the last one that accepted a connection and closed it
   bool hinted_ = false;
+  bool retries_requests_ = false;
   TimerId stall_timer_ = 0;
   std::unique_ptr<client::ZkClient> client_;
   std::optional<client::BrokerProbe> broker_probe_;  // until the session is established
