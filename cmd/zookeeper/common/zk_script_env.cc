@@ -30,14 +30,18 @@ void add_variable(Variables& variables, std::string_view entry) {
   if (eq != std::string_view::npos) variables[std::string(entry.substr(0, eq))] = entry.substr(eq + 1);
 }
 
+// Apache's scripts source the environment files with bash, so these may use its syntax.
+constexpr const char* kBashIfInstalled = "$(command -v bash || echo /bin/sh)";
+
 // Sources the file in a shell and imports every variable that it sets.
-void source(Variables& variables, const std::string& file, const std::string& shell = "/bin/sh") {
+void source(Variables& variables, const std::string& file, const std::string& shell = kBashIfInstalled) {
   if (!storage::posix_fs().exists(file)) return;
   std::string assignments;
   for (const auto& [name, value] : variables) {
     if (name.starts_with("ZOO") || name.ends_with("JVMFLAGS")) assignments += name + "=" + shell_quote(value) + " ";
   }
-  const std::string script = assignments + shell + " -c " + shell_quote("set -a; . " + shell_quote(file) + "; env -0");
+  const std::string script =
+      assignments + shell + " -c " + shell_quote("set -a; . " + shell_quote(file) + " >/dev/null; env -0");
   const std::unique_ptr<FILE, int (*)(FILE*)> pipe(::popen(script.c_str(), "re"), &::pclose);
   if (!pipe) return;
   std::string all;

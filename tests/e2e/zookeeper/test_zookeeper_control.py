@@ -300,6 +300,14 @@ def test_environment_files_and_variables(home, tmp_path):
     assert home("stop", env={"ZOOPIDFILE": str(pid_file)}).returncode == 0
 
 
+def test_environment_files_may_print_and_use_bash_syntax(home):
+    (home.dir / "conf/java.env").write_text(
+        'echo hello\nflags=(-Dzookeeper.4lw.commands.whitelist=ruok)\nSERVER_JVMFLAGS+=" ${flags[*]}"\n'
+    )
+    assert home("start").returncode == 0
+    assert four_letter(home.port, "ruok") == "imok"
+
+
 def test_log_level_and_rolling_file(home):
     """Apache's scripts up to 3.7 pass ZOO_LOG4J_PROP to log4j."""
     log = home.out_file.with_suffix(".log")
