@@ -18,6 +18,7 @@
 
 #include "cmd/cli/help.h"
 #include "cmd/environment/zk_tls.h"
+#include "cmd/kafka/common/command_context.h"
 #include "cmd/process/daemon.h"
 #include "cmd/process/four_letter_client.h"
 #include "cmd/zookeeper/common/zk_script_env.h"
@@ -93,6 +94,7 @@ struct Script {
   bool config_readable = false;
   std::string data_dir;
   std::string pid_file;
+  bool strict = false;  // see strict_exit()
 };
 
 int zk_server_usage(const Script& script) {
@@ -103,7 +105,7 @@ int zk_server_usage(const Script& script) {
                                    {"start", "start-foreground", "stop", "version", "restart", "status", "print-cmd"});
   hint(near.empty() ? "the subcommand comes first, and the file after it: `" + script.called + " start [FILE]`"
                     : "did you mean " + near + "?");
-  return 0;
+  return script.strict ? 1 : 0;
 }
 
 void print_jmx_settings(const ZkScriptEnv& env) {
@@ -241,9 +243,16 @@ int start_foreground(const Script& script) {
 
 int stop(const Script& script) {
   out("Stopping zookeeper ... ");
-  if (!storage::posix_fs().exists(script.pid_file)) {
+  const auto readable = storage::posix_fs().read_file(script.pid_file);
+  if (!readable && readable.error().code == Errc::kNotFound) {
     out("no zookeeper to stop (could not find file {})\n", script.pid_file);
-    return 0;
+    return script.strict && !script.config_readable ? 1 : 0;
+  }
+  if (!readable) {
+    out("FAILED TO STOP\n");
+    err("{}: {}\n", script.pid_file, std::strerror(static_cast<int>(readable.error().detail)));
+    hint("run this as the user who owns dataDir, or with sudo");
+    return 1;
   }
   const auto pid = read_pid_file(script.pid_file);
   const bool ours = pid && process_alive(*pid) && is_zookeeper(*pid);
@@ -404,6 +413,7 @@ int run_zk_server(const Invocation& invocation, const Parsed&) {
   }
   Script script;
   script.called = invocation.script_name();
+  script.strict = strict_exit(invocation);
   Invocation given = invocation;
   // Releases before 3.4 ran in the foreground when a configuration file was the only argument.
   if (given.args.size() == 1 && storage::posix_fs().exists(given.args[0]))

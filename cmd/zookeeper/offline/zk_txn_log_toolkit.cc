@@ -166,7 +166,9 @@ int dump(LogFileReader& log, const TxnLogRequest& o) {
         const std::optional<bool> fix = o.yes ? true : confirm_fix();
         if (!fix) {
           fmt::print(stderr, "Recovery aborted.\n");
-          return 0;
+          if (std::cin) return 0;
+          hint("standard input has no answer; add --yes to fix every checksum without a question");
+          return kUnexpected;
         }
         if (*fix) checksum = adler32(entry->payload), ++fixed;
       }

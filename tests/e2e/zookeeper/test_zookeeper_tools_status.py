@@ -1,0 +1,34 @@
+"""The exit status of ZooKeeper's tools after a failure that Apache's scripts only print."""
+
+import pytest
+
+from kzlib import run
+from kzlib.zookeeper import zklib
+
+
+@pytest.fixture(scope="module")
+def server(kz, tmp_path_factory):
+    server = zklib.ZkServer(kz, tmp_path_factory.mktemp("zk")).start()
+    yield server
+    server.stop()
+
+
+def test_zk_server_fails_for_a_misspelled_subcommand_or_file(kz, server, tmp_path):
+    assert "did you mean start?" in run(kz, "zk-server", "strat", server.config, check=1).stderr
+    run(kz, "zk-server", "stop", tmp_path / "none.cfg", check=1)
+
+
+def test_stop_fails_if_the_pid_file_is_unreadable(kz, server, tmp_path):
+    pid_file = tmp_path / "pid"
+    pid_file.mkdir()  # which even root cannot read as a file
+    done = run(kz, "zkServer.sh", "stop", server.config, env={"ZOOPIDFILE": str(pid_file)}, check=1)
+    assert "FAILED TO STOP" in done.stdout
+
+
+def test_recovery_without_an_answer_fails(kz, server, tmp_path):
+    run(kz, "zk-cli", "-server", server.address, "create", "/b", "intact", check=0)
+    log = tmp_path / "log.1"
+    log.write_bytes((server.version_2 / "log.1").read_bytes()[: 1 << 16].replace(b"intact", b"broken"))
+    assert "add --yes" in run(kz, "zkTxnLogToolkit.sh", "--recover", log, check=1).stderr
+    run(kz, "zkTxnLogToolkit.sh", "--recover", log, input="Abort", check=0)
+    assert not (tmp_path / "log.1.fixed").exists()
