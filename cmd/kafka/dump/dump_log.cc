@@ -4,6 +4,7 @@
 #include <cstdio>
 
 #include "cmd/cli/command_line.h"
+#include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/plain_error.h"
 #include "cmd/kafka/common/tool.h"
 #include "cmd/kafka/common/value_errors.h"
@@ -123,10 +124,7 @@ int run_dump_log(const Invocation& invocation, const Parsed& parsed) {
     std::fwrite(text.data(), 1, text.size(), stderr);
   };
   DumpFindings findings;
-  const std::string files = parsed.get("files");
-  for (size_t from = 0; from <= files.size();) {
-    const size_t comma = std::min(files.find(',', from), files.size());
-    const std::string path = files.substr(from, comma - from);
+  for (const std::string& path : java_split(parsed.get("files"))) {
     const std::vector<std::string> expanded = expand_directory(fs, path);
     if (expanded.empty()) {
       printer.finish();
@@ -147,7 +145,6 @@ int run_dump_log(const Invocation& invocation, const Parsed& parsed) {
       }
       if (out.failed()) return finish_output(out, 0);
     }
-    from = comma + 1;
   }
   printer.finish();
   const int status = finish_output(out, options.batches.json && (printed_error || findings.has_corruption()) ? 1 : 0);

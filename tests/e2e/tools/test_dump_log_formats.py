@@ -39,6 +39,10 @@ def test_one_table_per_entry_kind(kz):
         assert ("CRC" in tables[0][0]) == (output_format == "wide")
 
 
+def test_the_file_list_may_end_in_a_comma(kz):
+    assert objects(kz, f"{LOG},") == objects(kz, LOG)
+
+
 def test_json_stays_valid_if_a_file_fails(kz, tmp_path):
     shutil.copy(LOG, tmp_path)
     found = json.loads(dumped(kz, "json", f"{tmp_path / LOG.name},{tmp_path / '00000000000000000009.log'}", check=1))
