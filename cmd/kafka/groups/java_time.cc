@@ -34,13 +34,13 @@ class TimeReader {
     ok_ = ok_ && value >= low && value <= high;
     return value;
   }
-  // Reads "Z", "+01" or "+01:30" and returns the offset from UTC.
+  // Reads "Z", "+01", "+01:30" or "+0130" and returns the offset from UTC. Java ignores the minutes of the last form.
   std::chrono::minutes zone() {
     if (skip('Z')) return {};
     const bool west = skip('-');
     if (!west) expect('+');
     std::chrono::minutes utc_offset = std::chrono::hours(number(2));
-    if (skip(':')) utc_offset += std::chrono::minutes(number(2));
+    if (skip(':') || rest_.find_first_of("0123456789") == 0) utc_offset += std::chrono::minutes(number(2));
     return west ? -utc_offset : utc_offset;
   }
 

@@ -33,6 +33,7 @@ TEST_CASE("a time is UTC unless a zone follows") {
   CHECK(java_date_time("1970-01-02T00:00:00.001") == 86400001);
   CHECK(java_date_time("1970-01-02T00:00:00.001Z") == 86400001);
   CHECK(java_date_time("1970-01-02T01:30:00.000+01:30") == 86400000);
+  CHECK(java_date_time("1970-01-02T05:30:00.000+0530") == 86400000);
   CHECK(java_date_time("1970-01-01T23:00:00.000-01") == 86400000);
   for (const char* bad :
        {"1970-01-02", "1970-01-02T00:00:00", "1970-02-30T00:00:00.000", "1970-01-02T24:00:00.000", "T", ""}) {
