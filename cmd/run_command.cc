@@ -81,8 +81,8 @@ ParseOutcome parse_invocation(const Invocation& invocation, Configured& configur
   }
   ParseOutcome outcome = parse_command_line(command, invocation.args, configured);
   if (command.grammar == Grammar::kRaw) {
-    outcome.uses_context =
-        std::ranges::none_of(invocation.args, [](const auto& a) { return a == "-server" || a == "--server"; });
+    outcome.uses_context = std::ranges::none_of(
+        invocation.args, [](const std::string& a) { return is_listed(a.substr(0, a.find('=')), "-server|--server"); });
   }
   // The default address, which a context may repeat, can be that of a broker which `kz dev` has just killed.
   const std::string local = outcome.parsed.get("bootstrap-server");

@@ -50,6 +50,10 @@ int run_cleanup(const Invocation& invocation, const Parsed&) {
   // not a configuration file.
   Invocation bare = invocation;
   const bool config_given = bare.args.size() > 1 && bare.args[0] == "--config";
+  if (config_given && bare.args[1].empty()) {  // zk_script_env() would take the default directory
+    fmt::print(stderr, "--config requires a directory\n");
+    return 1;
+  }
   bare.args.resize(config_given ? 2 : 0);
   const std::string text = fs.read_file(zk_script_env(bare).config_file).value_or("");
   std::vector<std::string> args;

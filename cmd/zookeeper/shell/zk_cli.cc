@@ -73,10 +73,12 @@ int read_client_configuration(const std::string& file, ZkProperties& properties)
 std::optional<int> parse_options(const std::vector<std::string>& args, bool kafka, CliOptions& out) {
   std::string timeout =
       std::to_string(std::min<int64_t>(wait_policy().timeout.value_or(ms(kDefaultTimeoutMs)) / ms(1), INT32_MAX));
-  std::string configuration, tls_file;
+  std::string configuration, tls_file, unknown;
+  std::optional<std::string> server;
   size_t i = 0;
   for (; i < args.size() && args[i].starts_with("-"); ++i) {
-    std::string_view name(args[i]);
+    const size_t equals = args[i].find('=');
+    std::string_view name = std::string_view(args[i]).substr(0, equals);
     name.remove_prefix(name.starts_with("--") ? 2 : 1);
     std::string* value = name == "server"                 ? &out.client.connect
                          : name == "timeout"              ? &timeout
@@ -84,11 +86,17 @@ std::optional<int> parse_options(const std::vector<std::string>& args, bool kafk
                          : name == "zk-tls-config-file"   ? &tls_file
                                                           : nullptr;
     if (value != nullptr) {
-      if (i + 1 == args.size()) {
+      if (equals == std::string::npos && i + 1 == args.size()) {
         fmt::print(stderr, "Error: no argument found for option {}\n", args[i]);
         return 1;
       }
-      *value = args[++i];
+      *value = equals == std::string::npos ? args[++i] : args[i].substr(equals + 1);
+      if (name != "server") continue;
+      if (server && *server != *value) {
+        fmt::print(stderr, "Error: two different addresses were given: {} and {}\n", *server, *value);
+        return 1;
+      }
+      server = *value;
     } else if (name == "r") {
       out.client.read_only = true;
     } else if (name == "waitforconnection") {
@@ -96,7 +104,13 @@ std::optional<int> parse_options(const std::vector<std::string>& args, bool kafk
     } else {
       const std::string near = unknown_option_hint(kZkCliCommand, std::string(name));
       hint(args[i] + " is not a zk-cli option; " + (near.empty() ? "`kz help zk-cli` lists the options" : near));
+      unknown = args[i];
     }
+  }
+  // Apache's shell ignores an unknown option. It may be a misspelled address, so the default must not take its place.
+  if (!unknown.empty() && !server) {
+    fmt::print(stderr, "Error: unknown option {}; not connecting to the default server\n", unknown);
+    return 1;
   }
   out.command.assign(args.begin() + static_cast<std::ptrdiff_t>(i), args.end());
   const auto timeout_ms = parse_java_int(timeout);

@@ -45,9 +45,9 @@ CliSession::CliSession(ToolRuntime& runtime, ZkConsole& console, client::ZkClien
 }
 
 bool CliSession::connect(const std::string& where) {
+  close(true);  // also if the address is invalid, because the next commands are not meant for the previous server
   const auto parsed = client::parse_zk_connect(where);
   if (!parsed) return false;
-  close(true);
   config_.connect = where;
   chroot_ = parsed->chroot;
   auth_failed_ = false;

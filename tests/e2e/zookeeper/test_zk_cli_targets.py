@@ -1,0 +1,43 @@
+"""ZooKeeper's tools write only where the user has told them to, and their status says whether they did."""
+
+import pytest
+
+import kzlib
+
+
+@pytest.fixture
+def cli(dev, topic, tmp_path):
+    """Runs zk-cli with the server as its default. The znode `path` exists, and replaces {path} in the arguments."""
+    (tmp_path / "kz.toml").write_text(f'[contexts.default]\nzookeeper = "{dev.zookeeper}"\n')
+
+    def run(line="", tool="zk-cli", check=0, **kw):
+        words = line.format(path=run.path, zk=dev.zookeeper, other=run.other).split()
+        return kzlib.run(dev.kz, tool, *words, env={"KZ_CONFIG": str(tmp_path / "kz.toml")}, check=check, **kw)
+
+    run.path, run.other = f"/{topic}", f"127.0.0.1:{kzlib.free_port()}"
+    run("create {path} before")
+    return run
+
+
+@pytest.mark.parametrize("option", ["--server=", "-server=", "-b="])
+def test_an_attached_address_is_used(cli, option):
+    assert f"Connecting to {cli.other}\n" in cli(option + "{other} -timeout 200 deleteall {path}", check=1).stdout
+    cli("stat {path}")
+
+
+@pytest.mark.parametrize(
+    "options", ["--zookeeper={other}", "-server{other}", "-b{other}", "-server {other} -server {zk}"]
+)
+def test_an_address_that_is_not_used_stops_the_shell(cli, options):
+    assert "Connecting" not in cli(options + " deleteall {path}", check=1).stdout
+    cli("stat {path}")
+
+
+def test_a_failed_connect_leaves_the_previous_server(cli):
+    assert "Not connected" in cli(input=f"connect other:port\ndeleteall {cli.path}\n", check=None).stdout
+    cli("stat {path}")
+
+
+def test_cleanup_rejects_an_empty_directory(kz, tmp_path):
+    p = kzlib.run(kz, "zk-cleanup", "--config", "", "-n", 3, env={"ZOOCFGDIR": str(tmp_path)}, check=1)
+    assert "--config requires a directory" in p.stderr
