@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cmd/zookeeper/common/zk_cli_text.h"
+#include "core/text/host_port.h"
 #include "core/text/number.h"
 
 namespace kz::cmd {
@@ -74,6 +75,20 @@ std::expected<ZkArgs, CliError> parse_command(const ZkCommand& command, const Wo
                                               bool group_required) {
   KZ_TRY(auto args, parse_zk_args(words, options, group_required));
   if (args.words.size() < words_min) return cli_error(command.usage_line());
+  return args;
+}
+
+std::expected<ZkArgs, CliError> parse_write_command(const ZkCommand& command, const Words& words,
+                                                    std::span<const ZkOption> options, size_t words_used,
+                                                    bool group_required) {
+  KZ_TRY(auto args, parse_command(command, words, options, words_used, group_required));
+  for (const std::string& word : std::span(args.words).subspan(words_used)) {
+    if (word.starts_with('/') || parse_host_port(word))
+      return cli_error("Unexpected argument " + word + "; the syntax is: " + command.name + " " + command.usage);
+  }
+  for (const auto& [name, value] : args.options) {
+    if (value != *args.value(name)) return cli_error("-" + name + " was given more than once");
+  }
   return args;
 }
 

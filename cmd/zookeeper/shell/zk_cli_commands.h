@@ -54,6 +54,11 @@ const ZkCommand* find_zk_command(std::string_view name);
 std::expected<ZkArgs, CliError> parse_command(const ZkCommand& command, const Words& words,
                                               std::span<const ZkOption> options, size_t words_min,
                                               bool group_required = false);
+// Like parse_command, for a command that writes and uses exactly `words_used` words. Rejects a further path or address,
+// and a second value of an option. Apache's shell ignores those.
+std::expected<ZkArgs, CliError> parse_write_command(const ZkCommand& command, const Words& words,
+                                                    std::span<const ZkOption> options, size_t words_used,
+                                                    bool group_required = false);
 // Like parse_command, but treats an argument after the path as -w, which is the deprecated `path [watch]` syntax.
 std::expected<ZkArgs, CliError> parse_with_old_watch(const ZkCommand& command, Words words,
                                                      std::span<const ZkOption> options, size_t words_min = 2);

@@ -170,7 +170,7 @@ CliStatus zk_create(CliSession& session, const Words& words) {
 
 CliStatus zk_delete(CliSession& session, const Words& words) {
   static constexpr ZkOption kOptions[] = {{.name = "v", .takes_value = true}};
-  KZ_TRY(const auto a, parse_command(*find_zk_command("delete"), words, kOptions, 2));
+  KZ_TRY(const auto a, parse_write_command(*find_zk_command("delete"), words, kOptions, 2));
   if (a.words.size() > 2)
     session.console().error(
         "'delete path [version]' has been deprecated. Please use 'delete [-v version] path' instead.");
@@ -183,7 +183,7 @@ CliStatus zk_delete(CliSession& session, const Words& words) {
 
 CliStatus zk_deleteall(CliSession& session, const Words& words) {
   static constexpr ZkOption kOptions[] = {{.name = "b", .takes_value = true}};
-  KZ_TRY(const auto a, parse_command(*find_zk_command("deleteall"), words, kOptions, 2));
+  KZ_TRY(const auto a, parse_write_command(*find_zk_command("deleteall"), words, kOptions, 2));
   int32_t batch = 1000;
   if (const std::string* text = a.value("b")) {
     const auto given = parse_java_int(*text);
@@ -253,7 +253,7 @@ CliStatus zk_ls(CliSession& session, const Words& words) {
 
 CliStatus zk_set(CliSession& session, const Words& words) {
   static constexpr ZkOption kOptions[] = {{"s"}, {.name = "v", .takes_value = true}, {"b"}};
-  KZ_TRY(const auto a, parse_command(*find_zk_command("set"), words, kOptions, 3));
+  KZ_TRY(const auto a, parse_write_command(*find_zk_command("set"), words, kOptions, 3));
   const std::string& path = a.words[1];
   KZ_TRY(const auto version, version_of(a));
   KZ_RETURN_IF_ERROR(check_path(path));
@@ -265,7 +265,7 @@ CliStatus zk_set(CliSession& session, const Words& words) {
 
 CliStatus zk_set_acl(CliSession& session, const Words& words) {
   static constexpr ZkOption kOptions[] = {{"s"}, {.name = "v", .takes_value = true}, {"R"}};
-  KZ_TRY(const auto a, parse_command(*find_zk_command("setAcl"), words, kOptions, 3));
+  KZ_TRY(const auto a, parse_write_command(*find_zk_command("setAcl"), words, kOptions, 3));
   const std::string& path = a.words[1];
   const auto acl = acl_of(session, a.words[2]);
   KZ_TRY(const auto version, version_of(a));

@@ -203,7 +203,7 @@ CliStatus delete_quota(CliSession& session, const std::string& path) {
 }  // namespace
 
 CliStatus zk_set_quota(CliSession& session, const Words& words) {
-  KZ_TRY(const auto a, parse_command(*find_zk_command("setquota"), words, kSetOptions, 2, true));
+  KZ_TRY(const auto a, parse_write_command(*find_zk_command("setquota"), words, kSetOptions, 2, true));
   const std::string& path = a.words[1];
   if (path.starts_with(zk::kQuotaPrefix)) {
     session.console().error("cannot set a quota under the path: " + std::string(zk::kQuotaPrefix));
@@ -232,7 +232,7 @@ CliStatus zk_list_quota(CliSession& session, const Words& words) {
 }
 
 CliStatus zk_del_quota(CliSession& session, const Words& words) {
-  KZ_TRY(const auto a, parse_command(*find_zk_command("delquota"), words, kDeleteOptions, 2));
+  KZ_TRY(const auto a, parse_write_command(*find_zk_command("delquota"), words, kDeleteOptions, 2));
   const std::string& path = a.words[1];
   KZ_RETURN_IF_ERROR(check_path(limits_path(path)));
   KeeperCode code = KeeperCode::kOk;

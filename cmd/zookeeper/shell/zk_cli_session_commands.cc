@@ -147,7 +147,7 @@ CliStatus zk_reconfig(CliSession& session, const Words& words) {
                                           {.name = "add", .takes_value = true},
                                           {.name = "remove", .takes_value = true}};
   const ZkCommand& command = *find_zk_command("reconfig");
-  KZ_TRY(const auto a, parse_command(command, words, kOptions, 0));
+  KZ_TRY(const auto a, parse_write_command(command, words, kOptions, 1));
   const bool file = a.has("file"), members = a.has("members");
   const bool incremental = a.has("add") || a.has("remove");
   if (!file && !members && !incremental) return cli_error(command.usage_line());

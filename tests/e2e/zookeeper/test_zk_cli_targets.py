@@ -41,3 +41,20 @@ def test_a_failed_connect_leaves_the_previous_server(cli):
 def test_cleanup_rejects_an_empty_directory(kz, tmp_path):
     p = kzlib.run(kz, "zk-cleanup", "--config", "", "-n", 3, env={"ZOOCFGDIR": str(tmp_path)}, check=1)
     assert "--config requires a directory" in p.stderr
+
+
+@pytest.mark.parametrize(
+    "line, error",
+    [
+        ("deleteall {path} /second", "Unexpected argument /second"),
+        ("delete {path} {other}", "Unexpected argument 127.0.0.1"),
+        ("set {path} abcd -b {other}", "Unexpected argument 127.0.0.1"),
+        ("setAcl {path} world:anyone:r /second", "Unexpected argument /second"),
+        ("setquota -n 5 {path} /second", "Unexpected argument /second"),
+        ("delquota {path} /second", "Unexpected argument /second"),
+        ("reconfig -remove 1 -remove 2", "-remove was given more than once"),
+    ],
+)
+def test_a_write_rejects_what_it_would_ignore(cli, line, error):
+    assert error in cli(line, check=1).stderr
+    assert "before" in cli("get {path}").stdout
