@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cmd/process/wait_policy.h"
 #include "cmd/zookeeper/common/zk_cli_text.h"
 #include "core/text/host_port.h"
 #include "core/text/number.h"
@@ -61,6 +62,8 @@ CliStatus visit_below(CliSession& session, const std::string& path, bool watch,
 }  // namespace
 
 CliError::CliError(const admin::ZnodeError& error) : CliError(zk_error_text(error.code, error.path)) {}
+
+CliStatus reported_failure() { return wait_policy().apache_messages ? CliStatus() : cli_error(""); }
 
 std::span<const ZkCommand> zk_commands() { return kZkCommands; }
 

@@ -12,7 +12,7 @@
 
 namespace kz::cmd {
 
-// A failed command: the message for stderr, and the exit status.
+// A failed command: the message for stderr, if there is one, and the exit status.
 // Not a Failure, because the shell branches on `status` and `uncaught`.
 struct CliError {
   std::string message;
@@ -31,6 +31,9 @@ using Words = std::vector<std::string>;
 inline std::unexpected<CliError> cli_error(std::string message) {
   return std::unexpected(CliError{std::move(message)});
 }
+// The outcome of a command that has printed its error, and after which Apache's shell has status 0. It is a failure
+// only under `kz COMMAND`.
+CliStatus reported_failure();
 // Formats an uncaught Java exception, such as "java.lang.NumberFormatException", with its message.
 inline std::unexpected<CliError> uncaught(std::string_view exception, std::string_view message) {
   return std::unexpected(

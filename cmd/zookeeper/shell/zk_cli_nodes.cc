@@ -199,7 +199,7 @@ CliStatus zk_deleteall(CliSession& session, const Words& words) {
   if (batch <= 0) {
     for (; !tree.empty(); tree.pop_back()) KZ_RETURN_IF_ERROR(session.run(admin::delete_znode, tree.back(), -1));
   } else if (!delete_in_batches(session, tree, static_cast<size_t>(batch))) {
-    session.console().error("Failed to delete some node(s) in the subtree!");
+    return cli_error("Failed to delete some node(s) in the subtree!");
   }
   return {};
 }
@@ -277,11 +277,16 @@ CliStatus zk_set_acl(CliSession& session, const Words& words) {
     return admin::znode_code(result);
   };
   if (a.has("R")) {
-    return visit_tree(session, path, false, [&](const std::string& p) {
-      if (const KeeperCode code = set(p); code != KeeperCode::kOk)
+    CliStatus outcome;
+    const auto set_or_report = [&](const std::string& p) {
+      if (const KeeperCode code = set(p); code != KeeperCode::kOk) {
         session.console().print(keeper_error_code(code, acl.empty() ? "" : p));
+        outcome = cli_error("");
+      }
       return CliStatus();
-    });
+    };
+    KZ_RETURN_IF_ERROR(visit_tree(session, path, false, set_or_report));
+    return outcome;
   }
   KZ_RETURN_IF_ERROR(check_path(path));
   KZ_RETURN_IF_ERROR(outcome_of(set(path), acl.empty() ? "null" : path));

@@ -207,10 +207,10 @@ CliStatus zk_set_quota(CliSession& session, const Words& words) {
   const std::string& path = a.words[1];
   if (path.starts_with(zk::kQuotaPrefix)) {
     session.console().error("cannot set a quota under the path: " + std::string(zk::kQuotaPrefix));
-    return {};
+    return reported_failure();
   }
   const auto quota = limit_of(session, a);
-  if (!quota) return {};
+  if (!quota) return reported_failure();
   return create_quota(session, path, *quota);
 }
 

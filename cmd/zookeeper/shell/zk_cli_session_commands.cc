@@ -198,7 +198,7 @@ CliStatus zk_sync(CliSession& session, const Words& words) {
   session.console().print(code == KeeperCode::kOk
                               ? "Sync is OK\n"
                               : "Sync has failed. rc=" + std::to_string(static_cast<int>(code)) + "\n");
-  return {};
+  return code == KeeperCode::kOk ? CliStatus() : reported_failure();
 }
 
 CliStatus zk_version(CliSession& session, const Words& words) {

@@ -96,7 +96,7 @@ void ZkShell::execute(const Words& words) {
   const CliStatus outcome = run(words);
   if (quit_) return;  // quit keeps the previous command's status
   status_ = outcome ? 0 : outcome.error().status;
-  if (!outcome) session_.console().error(outcome.error().message);
+  if (!outcome && !outcome.error().message.empty()) session_.console().error(outcome.error().message);
   session_.console().flush();
   if (const std::string advice = outcome ? "" : failure_hint(session_, words); !advice.empty()) hint(advice);
 }
@@ -146,7 +146,7 @@ CliStatus ZkShell::run(const Words& words) {
   }
   if (!session_.alive()) {
     console.print("Not connected\n");
-    return {};
+    return command == nullptr ? CliStatus() : reported_failure();
   }
   return command == nullptr ? CliStatus() : command->run(session_, words);
 }

@@ -58,3 +58,17 @@ def test_cleanup_rejects_an_empty_directory(kz, tmp_path):
 def test_a_write_rejects_what_it_would_ignore(cli, line, error):
     assert error in cli(line, check=1).stderr
     assert "before" in cli("get {path}").stdout
+
+
+@pytest.mark.parametrize("tool", ["zk-cli", "zkCli.sh"])
+def test_a_partial_failure_is_in_the_status(cli, tool):
+    cli(input=f"create {cli.path}/a x world:anyone:rc\ncreate {cli.path}/a/b\ncreate {cli.path}/z\n")
+    assert "NoAuth" in cli("-server {zk} setAcl -R {path} world:anyone:crda", tool, check=1).stdout
+    assert ": cdra\n" in cli("getAcl {path}/z").stdout
+    assert "Failed to delete some node(s)" in cli("-server {zk} deleteall {path}", tool, check=1).stderr
+
+
+@pytest.mark.parametrize("script", ["setquota -n x /", "setquota -n 1 /zookeeper/quota/a", "close\ncreate /a"])
+def test_only_the_script_has_status_0_after_an_error(cli, script):
+    cli(input=script + "\n", check=1)
+    cli("-server {zk}", "zkCli.sh", input=script + "\n")
