@@ -15,6 +15,7 @@
 #include "cmd/cli/hint_target.h"
 #include "cmd/cli/option_table.h"
 #include "cmd/cli/own_syntax.h"
+#include "cmd/cli/target_check.h"
 #include "cmd/environment/config_providers.h"
 #include "cmd/environment/dev_login.h"
 #include "cmd/kafka/common/client_config.h"
@@ -183,6 +184,7 @@ int run_command(const Invocation& typed) {
   }
   const auto stray = unexpected_argument(command, outcome.parsed);
   if (stray && own_name) return reject(invocation, *stray);
+  if (const auto error = check_target(typed, outcome.parsed)) return reject(invocation, *error);
   if (!advice.empty()) {
     hint(advice);
   } else if (stray) {  // the word may be the rest of an unquoted password

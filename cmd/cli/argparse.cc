@@ -270,8 +270,8 @@ class ArgparseParser {
     for (const std::string& w : words) {
       if (const auto valid = check_value(o, w); !valid) return reject(valid.error().text());
     }
+    // The last value of a repeated option applies, but check_target() needs the others too.
     auto& stored = values[o.name];
-    if (!o.repeatable) stored.clear();
     stored.insert(stored.end(), words.begin(), words.end());
   }
 

@@ -29,7 +29,10 @@ std::optional<UsageError> parse_jopt_option(const Command& command, const std::v
   }
   name = option->name;
   std::vector<std::string>& values = out.parsed.values_[name];
-  if (option->kind == ArgKind::kFlag) return std::nullopt;
+  if (option->kind == ArgKind::kFlag) {
+    if (value) values = {*value};  // for check_target()
+    return std::nullopt;
+  }
   if (!value || value->empty()) {
     const bool optional = option->kind == ArgKind::kOptional;
     if (i + 1 < args.size() && !(optional && looks_like_option(args[i + 1]))) {

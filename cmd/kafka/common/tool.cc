@@ -43,7 +43,7 @@ std::string peer_hint(const Command& command, AdminSession& session) {
   const PeerProblem problem = session.peer_problem();
   const Option* zookeeper = find_option(command, "zookeeper");
   const bool znodes =
-      problem.kind == client::PeerKind::kZooKeeper && zookeeper != nullptr && zookeeper->kind != ArgKind::kFlag;
+      problem.kind == client::PeerKind::kZooKeeper && zookeeper != nullptr && zookeeper->kind == ArgKind::kString;
   return problem.hint + (znodes ? ", or use --zookeeper" : "");
 }
 

@@ -85,6 +85,7 @@ constexpr Option kStreamsResetOptions[] = {
     {.name = "to-offset", .kind = ArgKind::kLong, .help = "Reset input topics to this offset."},
     kYesOption,
     {.name = "zookeeper",
+     .kind = ArgKind::kOptional,
      .help = "Ignored; accepted for compatibility with Kafka 2.",
      .deprecated = "--bootstrap-server"},
 };

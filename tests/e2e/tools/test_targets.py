@@ -1,0 +1,129 @@
+"""A tool that writes uses the address and the selection that it is given, or stops."""
+
+import json
+import os
+import select
+import shlex
+import socket
+import subprocess
+
+import pytest
+
+import kzlib
+
+# A command line without an address for each Kafka tool that writes through the brokers. {json} is a file.
+WRITES = [
+    "acls --add --allow-principal User:a --topic kz-test",
+    "client-metrics --delete --name kz-test",
+    "cluster unregister --id 77",
+    "configs --alter --topic kz-test --add-config retention.ms=1",
+    "console-consumer --topic kz-test --group kz-test",
+    "console-producer --topic kz-test",
+    "consume kz-test --group kz-test",
+    "consumer-groups --delete --group kz-test",
+    "decommission 77",
+    "delegation-tokens --expire --hmac AAAA --expiry-time-period -1",
+    "delete-records --offset-json-file {json}",
+    "e2e-latency --topic kz-test --num-records 1 --producer-acks 1 --record-size 1",
+    "features disable --feature kz-test",
+    "leader-election --election-type preferred --topic kz-test --partition 0",
+    "metadata-quorum remove-controller -i 77 -d AAAAAAAAAAAAAAAAAAAAAQ",
+    "preferred-replica-election --path-to-json-file {json}",
+    "produce kz-test",
+    "producer-perf-test --topic kz-test --num-records 1 --record-size 1 --throughput 1",
+    "reassign-partitions --execute --reassignment-json-file {json}",
+    "rebalance --topic kz-test",
+    "streams-application-reset --application-id kz-test",
+    "topics --delete --topic kz-test",
+    "transactions abort --topic kz-test --partition 0 --start-offset 0",
+    "verifiable-consumer --topic kz-test --group-id kz-test",
+    "verifiable-producer --topic kz-test",
+]
+every_write = pytest.mark.parametrize("line", WRITES, ids=lambda line: line.split()[0])
+
+
+class Target:
+    """A port that stands for the cluster which the user names. {at} in a command line is its address, and {file} a
+    properties file with that address."""
+
+    def __init__(self, kz, directory, listener):
+        self.kz, self.listener, self.toml = kz, listener, directory / "kz.toml"
+        self.at = f"127.0.0.1:{listener.getsockname()[1]}"
+        self.env = {"KZ_CONFIG": str(self.toml)}
+        self.values = {"at": self.at, "file": directory / "client.properties", "json": directory / "partitions.json"}
+        self.toml.write_text("")
+        self.values["file"].write_text(f"bootstrap.servers={self.at}\n")
+        partition = {"topic": "kz-test", "partition": 0, "offset": 0, "replicas": [0]}
+        self.values["json"].write_text(json.dumps({"version": 1, "partitions": [partition]}))
+
+    def argv(self, line):
+        return [self.kz, *shlex.split(line.format(**self.values))]
+
+    def connected(self):
+        return bool(select.select([self.listener], [], [], 0)[0])
+
+    def assert_stops(self, line, error):
+        p = kzlib.run(*self.argv(line), env=self.env, check=1)
+        assert error in " ".join((p.stderr + p.stdout).split()) and not self.connected(), p.stderr
+
+    def assert_used(self, line):
+        env = {**os.environ, **self.env}
+        with subprocess.Popen(self.argv(line), env=env, stdin=subprocess.PIPE, bufsize=0) as p:
+            try:
+                p.stdin.write(b"record\n")
+                kzlib.wait_for("a connection", lambda: self.connected() or p.poll() is not None)
+            finally:
+                p.kill()
+        assert self.connected()
+
+
+@pytest.fixture
+def target(kz, tmp_path):
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        yield Target(kz, tmp_path, listener)
+
+
+@every_write
+def test_two_addresses_stop_a_write(target, line):
+    target.assert_stops(line + " --bootstrap-server 127.0.0.1:1 --bootstrap-server {at}", "bootstrap-server")
+
+
+@every_write
+def test_an_empty_address_or_file_does_not_select_the_context(target, line):
+    target.toml.write_text(f'[contexts.current]\nbootstrap-server = "{target.at}"\n')
+    target.assert_stops(line + " --bootstrap-server ''", "")
+    option = "--admin.config" if line.startswith("preferred") else "--command-config"
+    target.assert_stops(f"{line} {option} ''", "is empty")
+
+
+@pytest.mark.parametrize(
+    "line, error",
+    [
+        ("configs --alter --entity-type users --entity-name '' --add-config producer_byte_rate=1", "is empty"),
+        ("kafka-configs.sh --alter --broker '' --add-config log.retention.ms=1", "is empty"),
+        ("kafka-configs.sh --alter --client '' --add-config producer_byte_rate=1", "is empty"),
+        ("streams-application-reset --application-id a --internal-topics ,", "is empty"),
+        ("kafka-topics.sh --delete --topic a b", "argument 4 belongs to no option"),
+        ("kafka-acls.sh --remove --force --topic a User:bob", "argument 5 belongs to no option"),
+        ("kafka-preferred-replica-election.sh {json}", "argument 1 belongs to no option"),
+        ("consumer-groups --reset-offsets --group a --all-topics --to-latest --execute=false", "takes no value"),
+        ("cluster unregister --id 1 --id 2", "--id was given more than once"),
+        ("kafka-verifiable-producer.sh --topic a --topic b", "--topic was given more than once"),
+    ],
+)
+def test_an_ignored_part_of_the_command_line_stops_a_write(target, line, error):
+    target.assert_stops(line + " --bootstrap-server {at}", error)
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "kafka-topics.sh --describe --topic a b",
+        "kafka-topics.sh --create topic --topic a",
+        "kafka-topics.sh --delete --topic a '' --if-exists true",
+        "kafka-streams-application-reset.sh --application-id a --zookeeper localhost:2181",
+        "kafka-cluster.sh unregister --id 1 --id 1",
+    ],
+)
+def test_harmless_arguments_are_accepted_as_by_apache(target, line):
+    target.assert_used(line + " --bootstrap-server {at}")
