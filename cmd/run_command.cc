@@ -38,9 +38,10 @@ constexpr const char* kKafkaRelease = "3.9.1";
 constexpr const char* kClientFiles[] = {"command-config",  "config",          "admin.config",
                                         "producer.config", "consumer.config", "config-file"};
 
-// Returns bootstrap.servers from a client properties file named on the command line, or "". Skips files that come from
+// Returns bootstrap.servers from a client properties file named on the command line. Skips files that come from
 // the context (`configured`).
-std::string servers_in_files(const Parsed& parsed, const std::map<std::string, std::string>& configured) {
+std::optional<std::string> servers_in_files(const Parsed& parsed,
+                                            const std::map<std::string, std::string>& configured) {
   for (const char* option : kClientFiles) {
     const auto file = parsed.maybe(option);
     const auto context = configured.find(option);
@@ -51,25 +52,32 @@ std::string servers_in_files(const Parsed& parsed, const std::map<std::string, s
       return servers->second;
     }
   }
-  return {};
+  return std::nullopt;
 }
 
 using Configured = std::map<std::string, std::string>;
 
 bool has_address(const Configured& configured) {
-  return configured.contains("bootstrap-server") || configured.contains("zookeeper") || configured.contains("server");
+  return std::ranges::any_of(configured, [](const auto& entry) {
+    return is_listed(entry.first, "bootstrap-server|zookeeper|zookeeper.connect|server");
+  });
+}
+
+// A context without an address for the command must not leave it with the default one, which is another cluster's.
+// `kz doctor` also checks files and logs, and a shell handles its --help itself.
+bool needs_address_of_context(const Invocation& invocation, const Translation& translation) {
+  if (translation.context) return true;
+  const Command& command = *invocation.command;
+  if (!invocation.by_own_name() || !connects(command) || !reads_config(command)) return false;
+  if (std::string_view(command.name) == "doctor" || std::ranges::count(invocation.args, "--help") > 0) return false;
+  return !current_context().empty();
 }
 
 // A script such as kafka-topics.sh must not reach the current context because its address is an empty variable.
 Fallible<Configured> read_configured(const Invocation& invocation, const Translation& translation) {
   if (!invocation.by_own_name() && !translation.context) return {};
   if (translation.context) select_context(*translation.context);
-  KZ_TRY(Configured configured, configured_defaults(*invocation.command, is_client_property));
-  if (translation.context && !has_address(configured)) {
-    return failure(
-        fmt::format("{}: [contexts.{}] has no address that this command can use", config_path(), *translation.context));
-  }
-  return configured;
+  return configured_defaults(*invocation.command, is_client_property);
 }
 
 // Parses the arguments, with the defaults from `configured` unless they name a server.
@@ -92,10 +100,11 @@ ParseOutcome parse_invocation(const Invocation& invocation, Configured& configur
     if (const std::string running = find_dev_brokers(local); running != local)
       outcome.parsed.values_["bootstrap-server"] = {running};
   }
-  if (!outcome.uses_context || !configured.contains("bootstrap-server")) return outcome;
+  const bool has_default = invocation.by_own_name() && connects(command) && find_option(command, "bootstrap-server");
+  if (!outcome.uses_context || (!has_default && !configured.contains("bootstrap-server"))) return outcome;
   // Servers in such a file disable the context, just like servers on the command line.
-  if (const std::string servers = servers_in_files(outcome.parsed, configured); !servers.empty()) {
-    outcome = parse_command_line(command, invocation.args, {{"bootstrap-server", servers}});
+  if (const auto servers = servers_in_files(outcome.parsed, configured)) {
+    outcome = parse_command_line(command, invocation.args, {{"bootstrap-server", *servers}});
     outcome.uses_context = false;
   }
   return outcome;
@@ -181,6 +190,12 @@ int run_command(const Invocation& typed) {
   if (translation->context && !outcome.uses_context) {
     return report_usage_error(invocation, {"--context cannot be combined with the address of a server",
                                            "java.lang.IllegalArgumentException", "keep only one of them"});
+  }
+  if (outcome.uses_context && !context_has_address && needs_address_of_context(invocation, *translation)) {
+    fmt::print(stderr, "kz: {}: [contexts.{}] has no address that this command can use\n", config_path(),
+               current_context());
+    hint("add the address to the context, or give it on the command line");
+    return 1;
   }
   const auto stray = unexpected_argument(command, outcome.parsed);
   if (stray && own_name) return reject(invocation, *stray);

@@ -38,8 +38,9 @@ std::optional<UsageError> check_occurrences(const Command& command, const Parsed
                     "joptsimple.MissingRequiredOptionsException", "", UsageError::Kind::kMissingOption};
 }
 
-constexpr std::string_view kServerOptions[] = {"bootstrap-server", "bootstrap-servers", "bootstrap-controller",
-                                               "broker-list",      "zookeeper",         "authorizer-properties"};
+constexpr std::string_view kServerOptions[] = {"bootstrap-server",     "bootstrap-servers", "bootstrap-controller",
+                                               "broker-list",          "zookeeper",         "zookeeper.connect",
+                                               "authorizer-properties"};
 
 // The hint for a usage error that has none of its own.
 std::string default_hint(const Invocation& invocation) {
@@ -73,13 +74,14 @@ void apply_configured_defaults(const Command& command, const std::map<std::strin
   Parsed& parsed = outcome.parsed;
   const auto given = [&](std::string_view name) {
     // In log-dirs and reassign-partitions, --broker-list takes broker ids instead of addresses.
-    return parsed.has(name) &&
-           (name != "broker-list" || parsed.get(name).find_first_not_of("0123456789, ") != std::string::npos);
+    const bool takes_ids = name == "broker-list" && is_listed(command.name, "log-dirs|reassign-partitions");
+    return parsed.has(name) && (!takes_ids || parsed.get(name).find_first_not_of("0123456789, ") != std::string::npos);
   };
-  // producer-perf-test may name its servers in --producer-props.
+  // A client property on the command line names the servers too.
   const auto names_servers = [](const std::string& property) { return property.starts_with("bootstrap.servers="); };
-  const bool in_properties = find_option(command, "producer-props") != nullptr &&
-                             std::ranges::any_of(parsed.all("producer-props"), names_servers);
+  const bool in_properties = std::ranges::any_of(
+      words_of("producer-props|producer-property|consumer-property"),
+      [&](const std::string& option) { return std::ranges::any_of(parsed.all(option), names_servers); });
   if (given("bootstrap-controller")) {
     if (given("bootstrap-server") || given("zookeeper")) {
       outcome.errors.push_back({"Please specify only one of --bootstrap-server and --bootstrap-controller",

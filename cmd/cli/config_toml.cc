@@ -226,7 +226,7 @@ Fallible<std::string> with_context_table(const std::string& text, const std::str
 bool reads_config(const Command& command) {
   if (!command.is_client) return false;
   return is_dev(command) || has_option(command, "server") || has_option(command, "bootstrap-server") ||
-         has_option(command, "zookeeper");
+         has_option(command, "zookeeper") || has_option(command, "zookeeper.connect");
 }
 
 Fallible<std::map<std::string, std::string>> configured_defaults(const Command& command,
@@ -234,7 +234,6 @@ Fallible<std::map<std::string, std::string>> configured_defaults(const Command& 
   std::map<std::string, std::string> out;
   if (!reads_config(command)) return out;
   const bool dev = is_dev(command);
-  const bool zk_cli = has_option(command, "server");
   const std::string path = config_path();
   if (path.empty() || access(path.c_str(), F_OK) != 0) {
     if (!environment_value("KZ_CONFIG").empty())
@@ -253,7 +252,9 @@ Fallible<std::map<std::string, std::string>> configured_defaults(const Command& 
   KZ_TRY(const auto values, context_values(path, root, context, is_client_property));
   for (const auto& [name, value] : values) {
     if (has_option(command, is_client_property(name) ? "bootstrap-server" : name)) out[name] = value;
-    if (zk_cli && name == "zookeeper") out["server"] = value;
+    for (const char* synonym : {"server", "zookeeper.connect"}) {
+      if (name == "zookeeper" && has_option(command, synonym)) out[synonym] = value;
+    }
   }
   return out;
 }

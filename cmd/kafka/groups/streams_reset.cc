@@ -308,6 +308,19 @@ int print_reset_error(Output& out, const ToolError& error) {
 
 int reset_value_error(const UsageError& e) { return print_value_error(e, print_reset_error); }
 
+// Apache's tool goes to localhost:9092 also if --config-file or --zookeeper names another cluster.
+Fallible<std::string> reset_servers(const Parsed& parsed) {
+  for (const char* option : {"bootstrap-server", "bootstrap-servers"}) {
+    if (parsed.has(option)) return parsed.get(option);
+  }
+  ClientConfig file(ClientKind::kAdmin);  // run_caught_tool() reports a file that cannot be read
+  if (parsed.has("config-file") && file.load(parsed.get("config-file")) && file.has("bootstrap.servers")) {
+    return file.text("bootstrap.servers");
+  }
+  if (parsed.has("zookeeper")) return failure("This tool cannot use ZooKeeper's address; specify --bootstrap-server");
+  return "localhost:9092";
+}
+
 int run_streams_reset(const Invocation& invocation, const Parsed& parsed) {
   start_tool_logging();
   OptionRules rules(parsed);
@@ -315,12 +328,12 @@ int run_streams_reset(const Invocation& invocation, const Parsed& parsed) {
     for (const char* other : kInputScenarios) rules.exclude(used, {other});
   }
   if (!rules.ok()) return usage_and_die(invocation, rules.problem());
-  const char* servers = parsed.has("bootstrap-server") ? "bootstrap-server" : "bootstrap-servers";
+  const auto servers = reset_servers(parsed);
+  if (!servers) return usage_and_die(invocation, servers.error().text());
   Parsed options = parsed;
   if (parsed.has("config-file")) options.values_["command-config"] = parsed.all("config-file");
   return run_caught_tool(
-      invocation, options, parsed.has(servers) ? parsed.get(servers) : "localhost:9092",
-      [](Tool& tool) { return StreamsReset(tool).run(); }, print_reset_error);
+      invocation, options, *servers, [](Tool& tool) { return StreamsReset(tool).run(); }, print_reset_error);
 }
 
 }  // namespace

@@ -127,3 +127,56 @@ def test_an_ignored_part_of_the_command_line_stops_a_write(target, line, error):
 )
 def test_harmless_arguments_are_accepted_as_by_apache(target, line):
     target.assert_used(line + " --bootstrap-server {at}")
+
+
+@every_write
+def test_the_address_in_a_properties_file_is_used(target, line):
+    target.assert_used(line + (" --admin.config" if line.startswith("preferred") else " --command-config") + " {file}")
+
+
+def test_the_streams_reset_script_uses_the_address_in_its_file(target):
+    target.assert_used("kafka-streams-application-reset.sh --application-id kz-test --config-file {file}")
+
+
+@pytest.mark.parametrize(
+    "line, error",
+    [
+        ("console-producer --topic a --producer-property bootstrap.servers=other:9092", "bootstrap-server"),
+        ("console-consumer --topic a --consumer-property bootstrap.servers=other:9092", "bootstrap-server"),
+        ("console-producer --topic a --broker-list ''", "valid host:port"),
+        ("console-producer --topic a --broker-list 9093", "valid host:port"),
+        ("kafka-streams-application-reset.sh --application-id kz-test --zookeeper {at}", "specify --bootstrap-server"),
+    ],
+)
+def test_an_address_in_another_form_does_not_select_the_default(target, line, error):
+    target.toml.write_text(f'[contexts.current]\nbootstrap-server = "{target.at}"\n')
+    target.assert_stops(line, error)
+
+
+@every_write
+def test_a_context_without_an_address_does_not_select_localhost(target, line):
+    target.toml.write_text('[contexts.current]\nclient.id = "test"\n')
+    target.assert_stops(line, "[contexts.current] has no address")
+
+
+@pytest.mark.parametrize(
+    "key, line",
+    [
+        ("zookeeper", "group delete kz-test"),
+        ("bootstrap-server", "zk-cli delete /kz-test"),
+        ("bootstrap-server", "zookeeper-security-migration --zookeeper.acl secure"),
+    ],
+)
+def test_a_context_with_the_other_address_does_not_select_localhost(target, key, line):
+    target.toml.write_text(f'[contexts.current]\n{key} = "{target.at}"\n')
+    target.assert_stops(line, "[contexts.current] has no address")
+
+
+def test_the_security_migration_uses_the_context(target, tmp_path):
+    target.toml.write_text(f'[contexts.current]\nzookeeper = "{target.at}"\n')
+    jaas = tmp_path / "jaas.conf"
+    jaas.write_text(
+        'Client { org.apache.zookeeper.server.auth.DigestLoginModule required username="a" password="b"; };'
+    )
+    target.env["KAFKA_OPTS"] = f"-Djava.security.auth.login.config={jaas}"
+    target.assert_used("zookeeper-security-migration --zookeeper.acl unsecure")
