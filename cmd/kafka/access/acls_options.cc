@@ -2,6 +2,7 @@
 
 #include "cmd/kafka/access/acls.h"
 #include "cmd/kafka/common/option_rules.h"
+#include "cmd/process/wait_policy.h"
 #include "core/base/failure.h"
 #include "core/text/join.h"
 #include "core/text/text.h"
@@ -109,6 +110,17 @@ Fallible<void> check_acl_usage(const Parsed& p) {
       p.has("consumer") && (!p.has("topic") || !p.has("group") || others),
       "With --consumer you must specify a --topic and a --group and no --cluster or --transactional-id option "
       "should be specified.");
+  // Apache's tool ignores these without their principal. It then covers all hosts, or removes all ACLs of the resource.
+  if (p.has("list")) return rules.result();
+  for (const std::string kind : {"allow", "deny"}) {
+    rules.reject_if(p.has(kind + "-host") && !p.has(kind + "-principal"),
+                    "The --" + kind + "-host option requires --" + kind + "-principal");
+  }
+  const bool removes_all = p.has("remove") && !p.has("allow-principal") && !p.has("deny-principal");
+  for (const std::string name : {"operation", "producer", "consumer"}) {
+    rules.reject_if(removes_all && p.has(name),
+                    "With --remove, the --" + name + " option requires --allow-principal or --deny-principal");
+  }
   return rules.result();
 }
 
@@ -182,6 +194,18 @@ std::vector<std::pair<AclResource, std::set<AclOperation>>> requested_operations
   return out;
 }
 
+// Fails for a selected resource that gets no operations, such as a --group with only --producer.
+Fallible<void> check_resources_used(const Parsed& p, const AclRequest& request) {
+  const auto is_cluster = [](const AclResource& r) { return r.type == ResourceType::kCluster; };
+  if (p.has("cluster") && std::ranges::none_of(request.filters, is_cluster)) {
+    return failure("--cluster has no effect unless --resource-pattern-type is literal");
+  }
+  for (const AclResource& r : request.filters) {
+    if (!request.entries.contains(r)) return failure("--producer and --consumer have no effect on " + r.text());
+  }
+  return {};
+}
+
 }  // namespace
 
 std::span<const Option> acl_option_table() { return kAclOptions; }
@@ -233,6 +257,14 @@ std::expected<AclRequest, ToolError> read_acl_request(const Parsed& parsed) {
     out.problem = "ResourceType " + std::string(kafka::resource_constant(resource.type)) +
                   " only supports operations " + join(names, ",");
     return out;
+  }
+  if (const auto used = check_resources_used(parsed, out); !used) {
+    // Provisioning scripts rely on kafka-acls.sh to add the other ACLs, and that grants nothing unintended.
+    if (add && wait_policy().apache_messages) {
+      hint(used.error().text());
+    } else {
+      out.problem = used.error().text();
+    }
   }
   return out;
 }

@@ -86,6 +86,7 @@ Fallible<void> check_token_usage(const Parsed& p) {
   rules.exclude("renew", {"renewer-principal", "max-life-time-period", "expiry-time-period", "owner-principal"});
   rules.exclude("expire", {"renew", "max-life-time-period", "renew-time-period", "owner-principal"});
   rules.exclude("describe", {"renew-time-period", "max-life-time-period", "hmac", "expiry-time-period"});
+  rules.reject_if(p.has("create") && p.all("owner-principal").size() > 1, "--create takes only one --owner-principal");
   return rules.result();
 }
 

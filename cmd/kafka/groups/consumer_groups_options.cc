@@ -157,6 +157,10 @@ Fallible<void> check_consumer_groups_usage(const Parsed& p) {
   rules.reject_if(
       only_one(p, {"list", "describe", "delete", "reset-offsets", "delete-offsets", "validate-regex"}).empty(),
       "Command must include exactly one action: --list, --describe, --delete, --reset-offsets, --delete-offsets");
+  // Apache's tool ignores --topic here.
+  rules.exclude("topic", {"all-topics"});
+  rules.reject_if(p.has("delete-offsets") && p.all("group").size() > 1,
+                  "Option [delete-offsets] takes only one [group]");
   rules.reject_if(p.has("watch") && !p.has("list") && !p.has("describe"), "--watch requires --list or --describe");
   return rules.result();
 }

@@ -76,6 +76,20 @@ Done read_reset_arguments(const Parsed& o, admin::ResetOffsetsOptions& reset) {
   return {};
 }
 
+// Removes the partitions that --topic does not select from the offsets of --from-file. Apache's tool resets them all.
+Done keep_selected_offsets(const Parsed& o, ResetPlan& listed) {
+  if (!o.has("topic")) return {};
+  KZ_TRY(const auto selection, read_topic_arguments(o.all("topic")));
+  for (auto& [group, offsets] : listed) {
+    std::erase_if(offsets, [&](const auto& entry) {
+      const auto& [tp, offset] = entry;
+      return std::ranges::count(selection.topics, tp.topic) == 0 && std::ranges::count(selection.partitions, tp) == 0;
+    });
+  }
+  if (std::ranges::any_of(listed, [](const auto& group) { return !group.second.empty(); })) return {};
+  return std::unexpected(illegal_argument(o.get("from-file") + " has no partition that --topic selects"));
+}
+
 ToolError planning_error(const Parsed& o, const admin::AdminError& cause) {
   if (admin::is_missing_commit(cause)) return cause;
   ToolError error = execution_exception(cause);
@@ -142,6 +156,7 @@ std::expected<PlannedReset, ToolError> plan_reset(Tool& tool) {
   if (o.has("from-file")) {
     KZ_TRY(const auto text, read_user_file(o.get("from-file")));
     KZ_TRY(options.target.listed, read_reset_plan(text, o.all("group").size() == 1 ? o.get("group") : ""));
+    KZ_RETURN_IF_ERROR(keep_selected_offsets(o, options.target.listed));
     options.target.kind = ResetKind::kListed;
     options.all_topics = o.has("all-topics");
   } else {

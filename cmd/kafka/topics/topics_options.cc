@@ -213,6 +213,7 @@ Fallible<void> check_topic_usage(const Parsed& p, bool zookeeper) {
   rules.exclude("dry-run", {"list", "describe"});
   only_with("if-exists", {"alter", "delete", "describe"});
   only_with("if-not-exists", {"create"});
+  rules.exclude("topic-id", {"alter", "delete"});  // they select by name only
   only_with("exclude-internal", {"list", "describe"});
   return rules.result();
 }

@@ -285,6 +285,10 @@ std::expected<admin::AbortTransactionSpec, ToolError> transaction_to_abort(Tool&
   if (o.has("start-offset")) {
     const auto spec = tool.session.run(admin::plan_abort_transaction, {tp, o.number("start-offset")});
     if (!spec) return operation_failed(spec.error());
+    if (o.has("producer-id") && o.number("producer-id") != spec->producer_id) {
+      return std::unexpected(message_only_error("The transaction at --start-offset belongs to producer " +
+                                                std::to_string(spec->producer_id) + ", not to --producer-id"));
+    }
     return *spec;
   }
   if (!o.has("producer-id")) {

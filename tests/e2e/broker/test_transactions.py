@@ -111,7 +111,9 @@ def test_transactions_tool_aborts_an_open_transaction(dev, topic):
     p.flush(kzlib.LIMIT)
     dev.tool("console-producer", "--topic", topic, input="behind it\n", check=0)
     assert_consumes(dev, topic, [], "--isolation-level", "read_committed")
-    dev.tool("transactions", "abort", "--topic", topic, "--partition", 0, "--start-offset", 0, check=0)
+    abort = ["transactions", "abort", "--topic", topic, "--partition", 0, "--start-offset", 0]
+    assert "not to --producer-id" in dev.tool(*abort, "--producer-id", 2**40, check=1).stderr
+    dev.tool(*abort, check=0)
     assert_consumes(dev, topic, ["behind it"], "--isolation-level", "read_committed")
 
 

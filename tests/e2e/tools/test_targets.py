@@ -180,3 +180,33 @@ def test_the_security_migration_uses_the_context(target, tmp_path):
     )
     target.env["KAFKA_OPTS"] = f"-Djava.security.auth.login.config={jaas}"
     target.assert_used("zookeeper-security-migration --zookeeper.acl unsecure")
+
+
+@pytest.mark.parametrize(
+    "line, error",
+    [
+        ("consumer-groups --delete-offsets --group a --group b --topic t", "only one [group]"),
+        ("kafka-consumer-groups.sh --reset-offsets --group a --topic t --all-topics --to-latest", "[all-topics]"),
+        ("kafka-topics.sh --delete --topic '.*' --topic-id AAAAAAAAAAAAAAAAAAAAAQ", "[topic-id]"),
+        ("kafka-acls.sh --remove --force --topic t --operation Read", "requires --allow-principal"),
+        ("kafka-acls.sh --remove --force --topic t --producer", "requires --allow-principal"),
+        ("kafka-acls.sh --remove --force --topic t --deny-host 10.0.0.1", "requires --deny-principal"),
+        ("acls --add --topic t --allow-principal User:a --deny-host 10.0.0.1", "requires --deny-principal"),
+        ("acls --add --topic t --allow-principal User:a --producer --group g", "no effect on"),
+        ("acls --add --topic t --allow-principal User:a --cluster --resource-pattern-type prefixed", "no effect"),
+        (
+            "delegation-tokens --create --max-life-time-period -1 --owner-principal User:a --owner-principal User:b",
+            "only one --owner-principal",
+        ),
+    ],
+)
+def test_a_selection_that_the_action_would_ignore_stops_it(target, line, error):
+    target.assert_stops(line + " --bootstrap-server {at}", error)
+
+
+def test_a_reset_from_a_file_keeps_to_the_selected_partitions(dev, topic, tmp_path):
+    dev.create_topic(topic, 2)
+    (tmp_path / "plan.csv").write_text(f"{topic},0,0\n{topic},1,0\n")
+    reset = ["consumer-groups", "--reset-offsets", "--group", topic, "--from-file", tmp_path / "plan.csv", "--execute"]
+    assert dev.tool(*reset, "--export", "--topic", f"{topic}:1", check=0).stdout.split() == [f"{topic},1,0"]
+    assert "no partition that --topic selects" in dev.tool(*reset, "--topic", "other", check=1).stderr
