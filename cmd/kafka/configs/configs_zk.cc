@@ -170,6 +170,8 @@ class ZkConfigs {
       } else if (!is_client_quota(key)) {
         return std::unexpected(
             illegal_argument("requirement failed: Unknown Dynamic Configuration: HashSet(" + key + ")."));
+      } else if (const auto number = config::parse_config({key, broker::find_quota_key(key)->type}, value); !number) {
+        return std::unexpected(ToolError("org.apache.kafka.common.config.ConfigException", number.error().text()));
       }
     }
     return out;

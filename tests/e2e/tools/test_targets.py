@@ -210,3 +210,10 @@ def test_a_reset_from_a_file_keeps_to_the_selected_partitions(dev, topic, tmp_pa
     reset = ["consumer-groups", "--reset-offsets", "--group", topic, "--from-file", tmp_path / "plan.csv", "--execute"]
     assert dev.tool(*reset, "--export", "--topic", f"{topic}:1", check=0).stdout.split() == [f"{topic},1,0"]
     assert "no partition that --topic selects" in dev.tool(*reset, "--topic", "other", check=1).stderr
+
+
+@pytest.mark.parametrize("quota", ["producer_byte_rate=10MB", "request_percentage=half"])
+def test_a_quota_that_is_not_a_number_is_not_stored_in_zookeeper(dev, topic, quota):
+    configs = [dev.kz, "kafka-configs.sh", "--zookeeper", dev.zookeeper, "--user", topic]
+    assert "Not a number" in kzlib.run(*configs, "--alter", "--add-config", quota, check=1).stderr
+    assert quota not in kzlib.run(*configs, "--describe", check=0).stdout
