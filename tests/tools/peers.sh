@@ -22,6 +22,8 @@ exclude=logback-core,logback-classic maven zookeeper-3.8.4 org.apache.zookeeper:
 exclude=logback-core,logback-classic maven zookeeper-3.9.4 org.apache.zookeeper:zookeeper:3.9.4 commons-cli:commons-cli:1.5.0 \
   io.dropwizard.metrics:metrics-core:4.1.12.1 org.xerial.snappy:snappy-java:1.1.10.5 org.slf4j:slf4j-simple:2.0.13 \
   org.eclipse.jetty:jetty-servlet:9.4.57.v20241219 com.fasterxml.jackson.core:jackson-databind:2.15.2
+# ZooKeeper's archive has JLine for zkCli.sh, but its Maven artifact does not depend on it.
+maven jline jline:jline:2.14.6
 maven curator org.apache.curator:curator-recipes:5.5.0 org.apache.curator:curator-x-discovery:5.5.0 org.slf4j:slf4j-simple:1.7.36
 maven avro org.apache.avro:avro:1.12.0
 for release in 0.20.0 1.0.1; do

@@ -28,8 +28,9 @@ namespace kz::cmd {
 namespace {
 
 constexpr int32_t kDefaultTimeoutMs = 30000;  // ZooKeeperMain's -timeout
-constexpr int kInterruptedStatus = 130;       // a JVM's exit status after SIGINT
-constexpr int kBadConfigurationStatus = 2;    // ExitCode.INVALID_INVOCATION
+constexpr int32_t kFirstPromptWaitMs = 1000;
+constexpr int kInterruptedStatus = 130;     // a JVM's exit status after SIGINT
+constexpr int kBadConfigurationStatus = 2;  // ExitCode.INVALID_INVOCATION
 
 struct CliOptions {
   client::ZkClientConfig client;
@@ -193,13 +194,20 @@ int edit_lines(ZkShell& shell, CliSession& session) {
   return result == LineEditor::Result::kInterrupted ? kInterruptedStatus : shell.exit_status();
 }
 
-int read_lines(ZkShell& shell, bool prompt) {
+// With `prompt`, also prints each line that no terminal has echoed, as JLine does.
+int read_lines(ZkShell& shell, CliSession& session, bool prompt) {
+  const bool echo = prompt && ::isatty(STDIN_FILENO) == 0;
+  // Health checks look for CONNECTED in the prompt. Apache's shell usually connects while it loads JLine.
+  if (echo) session.wait_for_connection(kFirstPromptWaitMs);
+  ZkConsole& console = session.console();
   std::string line;
   while (!shell.quit()) {
-    if (prompt) fmt::print("{}", shell.prompt());
-    std::fflush(stdout);
+    if (prompt) console.print(shell.prompt());
+    console.flush();
     if (!std::getline(std::cin, line)) break;
     if (!line.empty() && line.back() == '\r') line.pop_back();
+    if (echo) console.print(line + "\n");
+    console.flush();
     shell.execute_line(line);
   }
   return shell.exit_status();
@@ -256,8 +264,10 @@ int run_with(const Invocation& invocation, const std::vector<std::string>& words
   const bool terminal = ::isatty(STDIN_FILENO) == 1 && ::isatty(STDOUT_FILENO) == 1;
   const char* kind = std::getenv("TERM");
   const bool edit = terminal && kind != nullptr && std::string_view(kind) != "dumb" && kind[0] != '\0';
+  const bool jline = !kafka;  // ZooKeeper's archive has JLine 2, and Kafka's does not
   const auto welcome = [&] {
-    console.print(std::string("Welcome to ZooKeeper!\nJLine support is ") + (edit ? "enabled" : "disabled") + "\n");
+    console.print(std::string("Welcome to ZooKeeper!\nJLine support is ") + (jline || edit ? "enabled" : "disabled") +
+                  "\n");
     console.flush();
   };
   // Before the session starts, so that its connection event cannot come first.
@@ -287,7 +297,7 @@ int run_with(const Invocation& invocation, const std::vector<std::string>& words
     status = shell.exit_status();
   } else {
     if (options.wait) welcome();
-    status = edit ? edit_lines(shell, session) : read_lines(shell, terminal);
+    status = edit ? edit_lines(shell, session) : read_lines(shell, session, jline || terminal);
   }
   session.close(false);
   console.flush();
@@ -353,7 +363,8 @@ const Command kZooKeeperShellCommand{
     .aliases = {"zookeeper-shell.sh", "org.apache.zookeeper.ZooKeeperMainWithTlsSupportForKafka"},
     .summary = "Run zk-cli with Kafka's argument syntax",
     .synopsis = "HOST:PORT[,HOST:PORT...][/CHROOT] [COMMAND ARGS...]",
-    .description = "Same as zk-cli, but takes the connect string as its first argument.",
+    .description =
+        "Same as zk-cli, but takes the connect string as its first argument, and prints no prompt for piped input.",
     .options = {},
     .grammar = Grammar::kRaw,
     .run = run_kafka_shell,
@@ -369,10 +380,10 @@ const Command kZkCliCommand{
         "[-server HOST:PORT[,HOST:PORT...][/CHROOT]] [-timeout MS] [-r] [-waitforconnection] "
         "[-client-configuration FILE] [COMMAND ARGS...] [-o FORMAT]",
     .description =
-        "Runs the given command. Without one, it reads commands from standard input. On a terminal, Tab completes "
-        "commands and paths, and the arrow keys and Ctrl-R search the history. The history is saved in "
-        "~/.local/state/kz/zk-cli_history, except for addauth commands. Ctrl-D or quit exits the shell; Ctrl-C exits "
-        "with status 130. Watch events are printed above the prompt.\n\n"
+        "Runs the given command. Without one, it reads commands from standard input, and prints a prompt before each. "
+        "On a terminal, Tab completes commands and paths, and the arrow keys and Ctrl-R search the history. The "
+        "history is saved in ~/.local/state/kz/zk-cli_history, except for addauth commands. Ctrl-D or quit exits the "
+        "shell; Ctrl-C exits with status 130. Watch events are printed above the prompt.\n\n"
         "To authenticate with SASL, add -Djava.security.auth.login.config=FILE to CLIENT_JVMFLAGS or JVMFLAGS. The "
         "Client section of that JAAS file must use DigestLoginModule.\n\n"
         "Commands: addWatch, addauth, close, config, connect, create, delete, deleteall, delquota, get, getAcl, "

@@ -288,15 +288,14 @@ def normalized(text):
     text = re.sub(r"(?m)^(c|m)time = .*$", r"\1time = T", text)
     text = re.sub(r"0x1[0-9a-f]{14,15}\b", "SESSION", text)
     text = re.sub(r"(?m)^ZooKeeper CLI version: .*$", "VERSION", text)
+    text = text.replace("(CONNECTING) 0] ", "(CONNECTED) 0] ")  # the first prompt races with the connection
     text = re.sub(r"(?m)^hint: .*\n", "", text)  # only kz prints hints
     return text.replace("\r", "")
 
 
 def without_events(text):
-    """Removes watch events and their blank lines, because Apache's event thread prints them at arbitrary points."""
-    return "".join(
-        line for line in text.splitlines(True) if line != "\n" and not line.startswith(("WATCHER::", "WatchedEvent "))
-    )
+    """Removes watch events, because an event thread prints them at arbitrary points, also within a line."""
+    return re.sub(r"\n(WATCHER::|WatchedEvent .*)\n", "", text)
 
 
 def events(text):
@@ -325,8 +324,8 @@ class Pair:
             s.stop()
 
     def piped(self, lines, redirect):
-        """Pipes the lines to both tools. Returns each tool's output, split per command by a marker."""
-        text = "create /mark @@@@\n" + "".join(f"{line}\nget /mark\n" for line in lines)
+        """Pipes the lines to both tools. Returns each tool's output, with a marker after each command."""
+        text = "create /mark '@@@@'\n" + "".join(f"{line}\nget /mark\n" for line in lines)
         text += "sync /\n"  # Apache's zkCli waits for its event thread here, but not when it exits
         out = []
         self.errors = []
@@ -336,14 +335,14 @@ class Pair:
                 timeout=2 * kzlib.LIMIT,
             )  # fmt: skip
             assert p.returncode == 0, p.stdout[-2000:]
-            out.append(normalized(p.stdout.replace(server.address, "ADDRESS")).split("@@@@\n"))
+            out.append(p.stdout.replace(server.address, "ADDRESS"))
             self.errors.append(normalized(p.stderr))
         return out
 
     def same(self, lines, redirect="2>&1"):
         theirs, ours = self.piped(lines, redirect)
-        events_of = [events("".join(x)) for x in (theirs, ours)]
-        theirs, ours = ([without_events(part) for part in x] for x in (theirs, ours))
+        events_of = [events(normalized(x)) for x in (theirs, ours)]
+        theirs, ours = (normalized(without_events(x)).split("@@@@\n") for x in (theirs, ours))
         assert ours[0] == theirs[0]
         for line, a, b in zip(lines, theirs[1:], ours[1:]):
             assert b == a, f"{line}\n--- Apache's\n{a}--- ours\n{b}"
@@ -392,7 +391,7 @@ def test_session_commands(kz, pair):
     for server, tool in zip(pair.servers, shells(kz)):
         p = run(*tool, "-server", server.address, input=tail, env=ENV)
         out.append(
-            (p.returncode, without_events(normalized(p.stdout.replace(server.address, "A"))), normalized(p.stderr))
+            (p.returncode, normalized(without_events(p.stdout).replace(server.address, "A")), normalized(p.stderr))
         )
     assert out[1] == out[0]
 
@@ -431,7 +430,7 @@ def test_one_shot(kz, pair):
             out.append(
                 (
                     p.returncode,
-                    without_events(normalized(p.stdout.replace(server.address, "A"))),
+                    normalized(without_events(p.stdout).replace(server.address, "A")),
                     without_stack_traces(p.stderr),
                 )
             )
@@ -469,8 +468,7 @@ def test_chroot(kz, pair):
             "sh", "-c", 'exec "$0" "$@" 2>&1', *tool, "-server", f"{server.address}/deep/root", input=text, env=ENV,
             check=0,
         )  # fmt: skip
-        shown = normalized(p.stdout.replace(server.address, "A"))
-        out.append((without_events(shown), events(shown)))
+        out.append((normalized(without_events(p.stdout).replace(server.address, "A")), events(p.stdout)))
     assert out[1] == out[0]
 
 
@@ -521,10 +519,10 @@ def test_config_and_reconfig(kz, kind, tmp_path):
             "sh", "-c", 'exec "$0" "$@" 2>&1', *tool, "-server", server.address, input="\n".join(lines) + "\n", env=ENV,
             check=0,
         )  # fmt: skip
-        shown = normalized(p.stdout)
+        shown = normalized(without_events(p.stdout))
         for name, port in (("CLIENT", server.port), ("QUORUM", ports[0]), ("ELECTION", ports[1])):
             shown = shown.replace(f":{port}", f":{name}")
-        out.append(without_events(shown))
+        out.append(shown)
     assert out[1] == out[0]
     assert "Committed new configuration:" in out[1] and "No quorum of new config" in out[1]
     for server, _ in servers:

@@ -128,7 +128,9 @@ def zookeeper_classpath(kind="apache"):
     release = kind.removeprefix("apache").removeprefix("-") or ZOOKEEPER_RELEASE
     libs = peers() / f"zookeeper-{release}" / "libs"
     assert libs.is_dir(), f"Apache ZooKeeper {release} is missing; run tests/tools/peers.sh"
-    return f"{log4j('zookeeper-log4j', 'INFO', 'err', '[%t] %p %c{1} - %m').parent}:{libs}/*"
+    jline = peers() / "jline" / "libs"
+    assert jline.is_dir(), "JLine is missing; run tests/tools/peers.sh"
+    return f"{log4j('zookeeper-log4j', 'INFO', 'err', '[%t] %p %c{1} - %m').parent}:{libs}/*:{jline}/*"
 
 
 def zookeeper_tool(main_class, *jvm):
