@@ -116,7 +116,7 @@ class MirrorTarget {
     if (failed_) return false;
     const auto size = static_cast<int64_t>(chunk.records.size());
     pending_ += size;
-    session_.runtime().executor().post([this, chunk = std::move(chunk), check_crcs, size] {
+    post([this, chunk = std::move(chunk), check_crcs, size] {
       client::RecordReader reader(check_crcs);
       const auto intact = reader.read(chunk, [&](const client::ConsumedRecord& r) {
         copy(chunk.tp.topic, r);
@@ -131,21 +131,28 @@ class MirrorTarget {
     });
     while (buffered_ > memory_ && !failed_) {
       std::this_thread::sleep_for(std::chrono::milliseconds(1));
-      session_.runtime().executor().post([this] { buffered_ = static_cast<int64_t>(producer_->buffered_bytes()); });
-    }
-    return !failed_;
-  }
-  // Blocks until all records sent so far have been acknowledged. Returns false if the target has failed.
-  bool flush() {
-    if (!failed_) {
-      std::atomic<bool> done = false;
-      session_.runtime().executor().post([&] { producer_->flush([&] { done = true; }); });
-      while (!done) std::this_thread::sleep_for(std::chrono::milliseconds(1));
+      post([this] { buffered_ = static_cast<int64_t>(producer_->buffered_bytes()); });
     }
     return !failed_;
   }
 
+  // Blocks until all records sent so far have been acknowledged. Returns false as soon as the target has failed.
+  bool flush() {
+    const auto done = std::make_shared<std::atomic<bool>>(false);
+    post([this, done] { producer_->flush([done] { *done = true; }); });
+    while (!*done && !failed_) std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    return !failed_;
+  }
+
  private:
+  // Runs `task` on the reactor, unless the target has failed by then.
+  template <class Function>
+  void post(Function task) {
+    session_.runtime().executor().post([this, task = std::move(task)] {
+      if (!failed_) task();
+    });
+  }
+
   void copy(const std::string& topic, const client::ConsumedRecord& r) {
     headers_.clear();
     if (r.view != nullptr) {

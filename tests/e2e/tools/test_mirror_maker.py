@@ -1,0 +1,41 @@
+"""Mirror maker after a failure of its target or of a commit. test_record_flow.py has the faults of the clusters."""
+
+import pytest
+
+import kzlib
+
+
+@pytest.fixture
+def source(start_dev):
+    return start_dev(topics={"t": 1})
+
+
+@pytest.fixture
+def mirror(kz, source, tmp_path):
+    """Returns a function that starts mirror maker with the given producer properties."""
+    started = []
+
+    def start(target):
+        (tmp_path / "from").write_text(
+            f"bootstrap.servers={source.bootstrap_servers}\ngroup.id=g\nauto.offset.reset=earliest\n"
+        )
+        (tmp_path / "to").write_text(target)
+        argv = [
+            kz, "mirror-maker", "--consumer.config", tmp_path / "from", "--producer.config", tmp_path / "to",
+            "--include", "t", "--offset.commit.interval.ms", 100,
+        ]  # fmt: skip
+        started.append(kzlib.Process(argv, tmp_path / "log"))
+        return started[-1]
+
+    yield start
+    for process in started:
+        process.kill()
+        process.stop()
+
+
+@pytest.mark.slow
+def test_it_exits_if_it_gives_up_during_a_commit(source, mirror):
+    source.run("produce", "t", input="a\n")
+    process = mirror(f"bootstrap.servers=127.0.0.1:{kzlib.free_port()}")
+    assert process.wait_for_exit() == 255 and "gave up" in process.output()
+    assert source.requests("offset-commit") == []
