@@ -120,7 +120,7 @@ class MirrorTarget {
       client::RecordReader reader(check_crcs);
       const auto intact = reader.read(chunk, [&](const client::ConsumedRecord& r) {
         copy(chunk.tp.topic, r);
-        return true;
+        return !failed_;
       });
       if (!intact) {
         log_thread_failure(0, {"org.apache.kafka.common.KafkaException", intact.error().text()});
@@ -166,8 +166,13 @@ class MirrorTarget {
     if (r.has_value) record.value = r.value;
     record.headers = headers_;
     record.timestamp_ms = r.timestamp < 0 ? session_.runtime().executor().now().wall_ms : r.timestamp;
+
+    // The producer does not buffer a record that it rejects. It reports that only later, after the rest of the chunk.
+    const size_t buffered_before = producer_->buffered_bytes();
     producer_->send(record);
+    if (abort_on_failure_ && producer_->buffered_bytes() == buffered_before) failed_ = true;
   }
+
   void on_delivery(const client::Delivery& d) {
     if (d.ok()) return;
     static const log::Logger logger("org.apache.kafka.clients.producer.internals.ErrorLoggingCallback");
@@ -176,7 +181,11 @@ class MirrorTarget {
       logger.error("Error when sending message to topic {} with key: {}, value: {} with error:\n{}: {}", d.topic,
                    bytes(r.key_bytes), bytes(r.value_bytes), d.exception, d.message);
     }
-    if (abort_on_failure_) failed_ = true;
+    if (!abort_on_failure_) return;
+
+    // Drop the buffered records, which would otherwise overtake the failed ones. The next run copies them all again.
+    failed_ = true;
+    producer_.reset();
   }
 
   bool abort_on_failure_;

@@ -39,3 +39,15 @@ def test_it_exits_if_it_gives_up_during_a_commit(source, mirror):
     process = mirror(f"bootstrap.servers=127.0.0.1:{kzlib.free_port()}")
     assert process.wait_for_exit() == 255 and "gave up" in process.output()
     assert source.requests("offset-commit") == []
+
+
+@pytest.mark.parametrize(
+    "producer, broker", [("max.request.size=30000", {}), ("", {"message.max.bytes": 30000})], ids=["producer", "broker"]
+)
+def test_no_record_overtakes_a_rejected_one(source, mirror, start_dev, producer, broker):
+    target = start_dev(topics={"t": 1}, config=broker)
+    kzlib.run("kcat", "-P", "-b", source.bootstrap_servers, "-t", "t", input="x" * 40000 + "\nlater\n", check=0)
+    process = mirror(f"bootstrap.servers={target.bootstrap_servers}\n{producer}")
+    assert process.wait_for_exit() == 255 and "RecordTooLargeException" in process.output()
+    assert target.run("consume", "t") == ""
+    assert source.requests("offset-commit") == []
