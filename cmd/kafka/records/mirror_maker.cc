@@ -230,10 +230,9 @@ class MirrorStream {
         case RecordSource::PollStatus::kNothing:
           break;
       }
-      const auto now = std::chrono::steady_clock::now();
-      if (now - committed > plan_.commit_interval) {
+      if (std::chrono::steady_clock::now() - committed > plan_.commit_interval) {
         commit();
-        committed = now;
+        committed = std::chrono::steady_clock::now();
       }
     }
     end();
@@ -259,9 +258,10 @@ class MirrorStream {
     commit();
     source_->resume_rebalance();
   }
-  // Flushes the producer first, so that only offsets of acknowledged records are committed.
+  // Flushes the producer first, so that only offsets of acknowledged records are committed. Without new records, it
+  // repeats a commit that has failed.
   void commit() {
-    if (sent_.empty() || !target_.flush()) return;
+    if (!sent_.empty() && !target_.flush()) return;
     for (const auto& [tp, next] : sent_) source_->release(tp, 0, next);
     sent_.clear();
     const bool ok = source_->runtime().wait<bool>([&](auto done) { source_->consumer().commit_released(done); });

@@ -51,3 +51,11 @@ def test_no_record_overtakes_a_rejected_one(source, mirror, start_dev, producer,
     assert process.wait_for_exit() == 255 and "RecordTooLargeException" in process.output()
     assert target.run("consume", "t") == ""
     assert source.requests("offset-commit") == []
+
+
+def test_a_failed_commit_is_repeated_without_new_records(source, mirror, start_dev):
+    target = start_dev(topics={"t": 1})
+    source.run("produce", "t", input="a\n")
+    source.fault("offset-commit", error="NOT_COORDINATOR", times=1)
+    mirror(f"bootstrap.servers={target.bootstrap_servers}")
+    source.wait_for_group("g", lag=0)
