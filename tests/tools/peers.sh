@@ -33,6 +33,8 @@ done
 for release in 3.9.1 4.4.0; do
   exclude=slf4j-reload4j,slf4j-log4j12,rocksdbjni maven kraft-$release org.apache.kafka:kafka_2.13:$release org.slf4j:slf4j-simple:1.7.36
 done
+# The tools that the tests compare kz's with.
+exclude=slf4j-reload4j,slf4j-log4j12,rocksdbjni maven kafka-tools-3.9.1 org.apache.kafka:kafka-tools:3.9.1
 exclude=slf4j-reload4j,slf4j-log4j12,rocksdbjni,log4j-slf4j-impl,log4j-slf4j2-impl maven kafka-tools-4.4.0 org.apache.kafka:kafka-tools:4.4.0
 
 if [ ! -e $peers/npm/node_modules/node-zookeeper-client ]; then

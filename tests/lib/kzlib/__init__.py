@@ -1,6 +1,7 @@
 """The helpers of the Python tests. Those that most tests need are exported here; the subpackages have the rest."""
 
 from kzlib.apache import (
+    KAFKA_RELEASE,
     ApacheBroker,
     ApacheZooKeeper,
     JavaTools,

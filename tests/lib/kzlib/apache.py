@@ -10,7 +10,9 @@ import subprocess
 from kzlib.process import LIMIT, REPO, Process, can_connect, four_letter, free_port, run, wait_for
 
 downloads_allowed = True  # set by plugins/jvm_guard.py
-ZOOKEEPER_RELEASE = "3.9.4"  # the release that kz reports and is compared with
+# The releases that kz reports and is compared with.
+KAFKA_RELEASE = "3.9.1"
+ZOOKEEPER_RELEASE = "3.9.4"
 ALLOW_DIGEST_MD5 = "-Dzookeeper.fips-mode=false"  # for the clients and learners of Apache ZooKeeper 3.9.4
 ANY_SESSION_TIMEOUT = "maxSessionTimeout=600000\n"  # by default, ZooKeeper cuts a session's timeout to 20 ticks
 JVM_START_LIMIT = 5 * LIMIT  # seconds; a broker needs a few on an idle machine
@@ -61,6 +63,14 @@ def log4j_jars():
     return sorted((peers() / "kafka-3.4.0" / "libs").glob("*reload4j*.jar"))
 
 
+def log4j_classpath(release):
+    """Like kafka_classpath(), with the logging library of Apache's distribution."""
+    if release != "3.9.1":
+        return kafka_classpath(release)
+    jars = [jar for libs in kafka_classpath(release).split(":") for jar in sorted(pathlib.Path(libs).parent.glob("*"))]
+    return ":".join(str(jar) for jar in [*log4j_jars(), *jars] if not jar.name.startswith("slf4j-simple"))
+
+
 def log4j(directory, level, stream, pattern):
     """Writes a log4j.properties that all tests share. It is replaced atomically, because other tests may be reading
     it."""
@@ -81,7 +91,7 @@ def tools_log4j():
 
 def java_command(release, main_class, *args, heap="256M", jvm=()):
     """Returns the command line for an Apache Kafka tool. `jvm` has additional JVM flags."""
-    return [*Jvm.command(heap), *jvm, tools_log4j(), "-cp", kafka_classpath(release), main_class, *args]
+    return [*Jvm.command(heap), *jvm, tools_log4j(), "-cp", log4j_classpath(release), main_class, *args]
 
 
 def java_tool(release, main_class, *args, input=None, timeout=2 * LIMIT, check=None, **java):
@@ -101,9 +111,8 @@ class JavaTools:
                 "--add-opens",
                 "java.base/java.lang=ALL-UNNAMED",
                 tools_log4j(),
-                "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",  # the logging library in the download of 3.9.1
                 "-cp",
-                kafka_classpath(release),
+                log4j_classpath(release),
                 str(pathlib.Path(__file__).with_name("JavaTools.java")),
             ],
             stdin=subprocess.PIPE,
@@ -215,9 +224,8 @@ class ApacheBroker(JavaBroker):
             f"{extra}"
         )
         logging = f"-Dlog4j.configuration=file:{log4j('server-log4j', 'INFO', 'out', '[%d] %p %m (%c)')}"
-        classpath = ":".join(map(str, [*(log4j_jars() if release == "3.9.1" else []), kafka_classpath(release)]))
         super().__init__(
-            [*Jvm.command("384M"), *jvm, logging, "-cp", classpath, "kafka.Kafka", properties],
+            [*Jvm.command("384M"), *jvm, logging, "-cp", log4j_classpath(release), "kafka.Kafka", properties],
             directory / f"apache-broker-{broker_id}.log",
         )
 
