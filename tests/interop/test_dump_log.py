@@ -13,7 +13,7 @@ GOLDEN = kzlib.REPO / "tests/golden/kafka_files"
 
 @pytest.fixture(scope="module")
 def java():
-    tools = kzlib.JavaTools("3.4.0")
+    tools = kzlib.JavaTools(kzlib.KAFKA_RELEASE)
     yield tools
     tools.close()
 
@@ -102,8 +102,8 @@ def test_files_written_by_kz(kz, java, dev):
         d for d in sorted(data.glob("__consumer_offsets-*")) if (d / "00000000000000000000.log").stat().st_size > 0
     ]
     groups = "".join(same(kz, java, "--files", d / "00000000000000000000.log", "--offsets-decoder") for d in offsets)
-    assert re.search(r"key: offset_commit::group=readers,partition=none-0 payload: offset=3$", groups, re.M)
-    assert "group_metadata::group=readers" in groups
+    assert '"group":"readers","topic":"none","partition":0}} payload: {"version":"3","data":{"offset":3,' in groups
+    assert '"subscription":{"topics":["none"]' in groups
 
 
 def test_options_and_corrupt_files(kz, java, tmp_path):
@@ -114,7 +114,7 @@ def test_options_and_corrupt_files(kz, java, tmp_path):
         ["--deep-iteration"],
         ["--print-data-log", "--skip-record-metadata"],
         ["--max-bytes", "300"],
-        ["--value-decoder-class", "kafka.serializer.IntegerDecoder"],
+        ["--value-decoder-class", "org.apache.kafka.tools.api.IntegerDecoder"],
         ["--value-decoder-class", "no.such.Decoder"],
         ["--offsets-decoder"],
         ["--no-such-option"],

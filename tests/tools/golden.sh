@@ -11,7 +11,7 @@ java -cp "$newest/*" tests/tools/KafkaConfigGolden.java tests/golden/kafka_confi
 tests/tools/renew_record_golden.sh $libs
 tests/tools/renew_tls_stores.sh
 for release in 3.4.0 2.7.1; do /usr/bin/python3 tests/tools/record_kafka_files.py $release; done
-tests/tools/record_kafka_dumps.sh $libs
+tests/tools/record_kafka_dumps.sh $newest
 
 work=$(mktemp -d)
 trap 'kill $(jobs -p) 2> /dev/null || true; rm -rf "$work"' EXIT

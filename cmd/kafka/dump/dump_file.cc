@@ -160,7 +160,8 @@ std::expected<void, ToolError> dump_snapshot(storage::FileSystem& fs, const std:
     std::string line = fmt::format(
         "producerId: {} producerEpoch: {} coordinatorEpoch: {} currentTxnFirstOffset: {} lastTimestamp: {} ", id,
         s.epoch, s.coordinator_epoch,
-        s.current_txn_first_offset < 0 ? "None" : fmt::format("Some({})", s.current_txn_first_offset),
+        s.current_txn_first_offset < 0 ? "OptionalLong.empty"
+                                       : fmt::format("OptionalLong[{}]", s.current_txn_first_offset),
         s.last_timestamp);
     if (s.batch_count > 0) {
       const log_state::ProducerBatch& b = s.batches[0];

@@ -1,5 +1,5 @@
 // Prints each kind of file in a partition directory as kafka-dump-log does. The files may be arbitrarily corrupt or in
-// use by a running broker. Source: DumpLogSegments.scala @ 3.4.0.
+// use by a running broker. Source: DumpLogSegments.scala @ 3.9.1.
 #pragma once
 #include <functional>
 #include <initializer_list>

@@ -1,5 +1,5 @@
 // kz dump-log: prints the log segments, indexes and producer snapshots of a partition.
-// Source: DumpLogSegments.scala @ 3.4.0.
+// Source: DumpLogSegments.scala @ 3.9.1.
 #pragma once
 #include "cmd/cli/command.h"
 

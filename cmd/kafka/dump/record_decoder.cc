@@ -82,95 +82,91 @@ class ClassesDecoder final : public RecordDecoder {
   ClassDecoder key_, value_;
 };
 
-// Formats bytes as Java's BigInteger does in hexadecimal, without leading zeros.
-std::string java_hex(Bytes bytes) {
-  constexpr char kDigits[] = "0123456789ABCDEF";
-  std::string out;
-  for (const std::byte b : bytes) {
-    for (const int shift : {4, 0}) {
-      const char digit = kDigits[std::to_integer<unsigned>(b) >> shift & 15];
-      if (digit != '0' || !out.empty()) out += digit;
-    }
-  }
-  return out.empty() && !bytes.empty() ? "0" : out;
-}
-
 std::unexpected<ToolError> unreadable(const Error& e, const char* unknown_version) {
   if (e.code != Errc::kUnsupportedVersion) return dump_error("java.nio.BufferUnderflowException", {}, e.what);
   return dump_error("java.lang.IllegalStateException", unknown_version + std::to_string(e.detail));
 }
 
-std::string member_text(const kafka::GroupMetadataValue::MemberMetadata& member, bool consumer) {
-  if (!consumer) return member.member_id + "=" + java_hex(member.assignment.bytes());
-  const auto assignment = kafka::decode_assignment(member.assignment);
-  if (!assignment) return member.member_id + "=" + java_hex(member.assignment.bytes());
-  std::string partitions;
-  for (const auto& topic : assignment->assigned_partitions) {
-    for (const int32_t p : topic.partitions) append_separated(partitions, ", ", TopicPartition{topic.topic, p}.text());
-  }
-  std::string out = member.member_id + "=[" + partitions + "]";
-  if (assignment->user_data && !assignment->user_data->empty()) out += ":" + java_hex(assignment->user_data->bytes());
-  return out;
+// In `json`, replaces the next base64 value of the field with the consumer protocol message that it encodes, if it is
+// one. Advances `from`.
+template <class Message>
+void expand_field(std::string& json, size_t& from, const std::string& name, const Slice& bytes,
+                  const Result<Message>& message) {
+  const std::string field = "\"" + name + "\":";
+  from = json.find(field, from) + field.size();
+  if (!message) return;
+
+  const std::string expanded = to_json(*message, std::min(Reader(bytes.bytes()).i16(), Message::kMaxVersion));
+  json.replace(from, json.find('"', from + 1) + 1 - from, expanded);
+  from += expanded.size();
 }
 
+template <class Value>
+std::string group_value_json(const Value& value, int16_t version) {
+  return to_json(value, version);
+}
+
+std::string group_value_json(const kafka::GroupMetadataValue& value, int16_t version) {
+  std::string json = to_json(value, version);
+  if (value.protocol_type != "consumer") return json;
+
+  size_t from = 0;
+  for (const auto& member : value.members) {
+    expand_field(json, from, "subscription", member.subscription, kafka::decode_subscription(member.subscription));
+    expand_field(json, from, "assignment", member.assignment, kafka::decode_assignment(member.assignment));
+  }
+  return json;
+}
+
+// Prints an error in place of a record that cannot be decoded, and continues with the next record.
 class OffsetsDecoder final : public RecordDecoder {
  public:
   Shown show(const RecordParts& record) override {
     if (!record.key) {
-      return dump_error("org.apache.kafka.common.KafkaException",
-                        "Failed to decode message using offset topic decoder (message had a missing key)");
+      return dump_error(
+          "java.lang.RuntimeException",
+          fmt::format("Failed to decode message at offset {} using offset topic decoder (message had a missing key)",
+                      record.offset));
     }
-    const auto key = kafka::decode_group_key(Slice::copy_of(*record.key));
-    if (!key) {
-      const auto newer = kafka::decode_consumer_group_key(Slice::copy_of(*record.key));
-      if (!newer) return unreadable(key.error(), "Unknown group metadata message version: ");
-      return std::visit([&](const auto& typed) { return show_consumer_group(typed, record); }, *newer);
+
+    const Slice bytes = Slice::copy_of(*record.key);
+    const int16_t type = Reader(*record.key).i16();
+    if (const auto key = kafka::decode_group_key(bytes)) {
+      if (const auto* offset = std::get_if<kafka::OffsetCommitKey>(&*key)) {
+        return show_json<kafka::OffsetCommitValue>(*offset, type, record);
+      }
+      return show_json<kafka::GroupMetadataValue>(std::get<kafka::GroupMetadataKey>(*key), type, record);
     }
-    if (const auto* offset = std::get_if<kafka::OffsetCommitKey>(&*key)) {
-      key_ = "offset_commit::group=" + offset->group +
-             ",partition=" + TopicPartition{offset->topic, offset->partition}.text();
-      if (!record.value) return deleted();
-      const auto value = kafka::decode_versioned<kafka::OffsetCommitValue>(Slice::copy_of(*record.value));
-      if (!value) return unreadable(value.error(), "Unknown offset message version: ");
-      payload_ = "offset=" + std::to_string(value->offset);
-      if (!value->metadata.empty()) payload_ += ",metadata=" + value->metadata;
-      return ShownRecord{key_, payload_};
+
+    const auto key = kafka::decode_consumer_group_key(bytes);
+    if (key) {
+      return std::visit(
+          [&]<class Key>(const Key& typed) { return show_json<typename Key::Value>(typed, type, record); }, *key);
     }
-    key_ = "group_metadata::group=" + std::get<kafka::GroupMetadataKey>(*key).group;
-    if (!record.value) return deleted();
-    auto value = kafka::decode_versioned<kafka::GroupMetadataValue>(Slice::copy_of(*record.value));
-    if (!value) return unreadable(value.error(), "Unknown group metadata message version: ");
-    payload_ = "{\"protocolType\":";
-    kafka::json_string(payload_, value->protocol_type);
-    payload_ += ",\"protocol\":";
-    if (value->protocol) {
-      kafka::json_string(payload_, *value->protocol);
-    } else {
-      payload_ += "null";
-    }
-    payload_ += ",\"generationId\":" + std::to_string(value->generation) + ",\"assignment\":";
-    kafka::order_members(value->members);
-    const bool is_consumer = value->protocol_type == "consumer";
-    const auto text_of = [&](const auto& member) { return member_text(member, is_consumer); };
-    kafka::json_string(payload_, "{" + join(value->members, ",", text_of) + "}");
-    payload_ += "}";
-    return ShownRecord{key_, payload_};
+    if (key.error().code != Errc::kUnsupportedVersion || record.key->size() < sizeof type)
+      return skipped("key", record);
+    key_ = fmt::format("Unknown record type {} at offset {}, skipping.", type, record.offset);
+    return ShownRecord{key_, std::nullopt};
   }
 
  private:
-  // Kafka 3.4 has no such records, so they get the layout of Kafka 4's tool.
-  template <class Key>
-  Shown show_consumer_group(const Key& key, const RecordParts& record) {
-    key_ = "{\"type\":\"" + std::to_string(Key::kMinVersion) + "\",\"data\":" + to_json(key, Key::kMinVersion) + "}";
-    if (!record.value) return deleted();
+  template <class Value, class Key>
+  Shown show_json(const Key& key, int16_t type, const RecordParts& record) {
+    key_ = "{\"type\":\"" + std::to_string(type) + "\",\"data\":" + to_json(key, type) + "}";
+    if (!record.value) return ShownRecord{key_, "<DELETE>"};
+
     int16_t version = 0;
-    const auto value = kafka::decode_versioned<typename Key::Value>(Slice::copy_of(*record.value), &version);
-    if (!value) return unreadable(value.error(), "Unknown consumer group message version: ");
-    payload_ = "{\"version\":\"" + std::to_string(version) + "\",\"data\":" + to_json(*value, version) + "}";
+    const auto value = kafka::decode_versioned<Value>(Slice::copy_of(*record.value), &version);
+    if (!value) return skipped("value", record);
+    payload_ = "{\"version\":\"" + std::to_string(version) + "\",\"data\":" + group_value_json(*value, version) + "}";
     return ShownRecord{key_, payload_};
   }
 
-  ShownRecord deleted() const { return {key_, "<DELETE>"}; }
+  Shown skipped(const char* part, const RecordParts& record) {
+    key_ = fmt::format("Error at offset {}, skipping. Could not read the record's {}.", record.offset, part);
+    return ShownRecord{key_, std::nullopt};
+  }
+
   std::string key_, payload_;
 };
 

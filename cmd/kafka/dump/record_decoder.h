@@ -1,5 +1,5 @@
 // Decodes record keys and values for kafka-dump-log. Source: the MessageParsers of DumpLogSegments.scala,
-// Decoder.scala, formatRecordKeyAndValue in GroupMetadataManager.scala and TransactionLog.scala @ 3.4.0. For share
+// Decoder.scala and formatRecordKeyAndValue in TransactionLog.scala @ 3.9.1. For share
 // groups and remote logs: DumpLogSegments.java @ 4.4.0.
 #pragma once
 #include <memory>
@@ -32,7 +32,7 @@ class RecordDecoder {
 enum class DecoderKind : uint8_t { kClasses, kOffsets, kTransactions, kClusterMetadata, kShareState, kRemoteLog };
 struct DecoderChoice {
   DecoderKind kind = DecoderKind::kClasses;
-  // Used with kClasses: class names in kafka.serializer (org.apache.kafka.tools.api since 4.0).
+  // Used with kClasses: class names in kafka.serializer or org.apache.kafka.tools.api.
   std::string key_class = "kafka.serializer.StringDecoder";
   std::string value_class = "kafka.serializer.StringDecoder";
 };

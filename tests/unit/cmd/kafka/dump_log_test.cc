@@ -96,11 +96,13 @@ TEST_CASE("records of internal topics are decoded") {
   DumpOptions options = everything();
   options.batches.record_lines = false;
   options.decoder.kind = DecoderKind::kOffsets;
-  CHECK(records_of(dump(groups, kLogName, options).out) ==
-        "| key: offset_commit::group=g,partition=foo-0 payload: offset=5\n"
-        "| key: offset_commit::group=g,partition=foo-0 payload: <DELETE>\n"
-        "| key: group_metadata::group=g payload: {\"protocolType\":\"mine\",\"protocol\":\"p\",\"generationId\":3,"
-        "\"assignment\":\"{m=1AB}\"}\n");
+  const std::string key = R"(| key: {"type":"1","data":{"group":"g","topic":"foo","partition":0}} payload: )";
+  const std::string printed = records_of(dump(groups, kLogName, options).out);
+  CHECK(printed.starts_with(key + R"({"version":"3","data":{"offset":5,"leaderEpoch":-1,)"));
+  CHECK(printed.contains(key + "<DELETE>\n"));
+  CHECK(
+      printed.contains(R"(| key: {"type":"2","data":{"group":"g"}} payload: {"version":"3","data":{"protocolType":)"));
+  CHECK(printed.ends_with("\"subscription\":\"\",\"assignment\":\"Aas=\"}]}}\n"));
 
   const std::string id = text(encode_versioned(kafka::TransactionLogKey{"tx"}, 0));
   const kafka::TransactionLogValue ongoing{.producer_id = 7,
