@@ -77,7 +77,7 @@ void ProducerLoad::send_burst() {
   scheduled_ = false;
   int64_t allowed = kRecordsPerBurst;
   if (plan_.per_second >= 0) {
-    const double due = seconds_since(started_) * plan_.per_second;
+    const double due = std::min(seconds_since(started_) * plan_.per_second, static_cast<double>(sent_ + allowed));
     allowed = std::min(allowed, static_cast<int64_t>(due) + 1 - sent_);
   }
   client::ProducerRecord record;

@@ -14,8 +14,8 @@ namespace kz::cmd {
 struct LoadPlan {
   std::string topic;
   int64_t records = 0;
-  int32_t per_second = -1;  // records per second; -1 for no limit
-  int64_t memory = 0;       // buffer.memory
+  double per_second = -1;  // records per second; negative for no limit
+  int64_t memory = 0;      // buffer.memory
   int64_t window_ms = 5000;
   int64_t transaction_ms = 0;  // 0: no transactions
   int64_t warmup = 0;          // number of records excluded from the steady-state statistics

@@ -43,9 +43,9 @@ constexpr Option kProducerPerfOptions[] = {
      .help = "Regular expression that separates the records in --payload-file.",
      .default_value = "\\n"},
     {.name = "throughput",
-     .kind = ArgKind::kInt,
+     .kind = ArgKind::kString,
      .metavar = "THROUGHPUT",
-     .help = "Maximum number of records per second, or -1 for no limit.",
+     .help = "Maximum number of records per second, such as 1000 or 0.5, or -1 for no limit.",
      .required = true},
     {.name = "producer-props",
      .kind = ArgKind::kWords,
@@ -80,10 +80,7 @@ constexpr Option kProducerPerfOptions[] = {
      .metavar = "PAYLOAD-FILE",
      .help = "Text file with the payloads. Each record uses a randomly chosen one.",
      .one_of = "payload"},
-    {.name = "payload-monotonic",
-     .help = "Send ascending numbers as text, starting at 0.",
-     .own = true,
-     .one_of = "payload"},
+    {.name = "payload-monotonic", .help = "Send ascending numbers as text, starting at 0.", .one_of = "payload"},
     {.name = "bootstrap-server",
      .kind = ArgKind::kString,
      .metavar = "BOOTSTRAP-SERVER",
@@ -189,11 +186,11 @@ std::expected<Payloads, ToolError> make_payloads(const Parsed& parsed, Output& o
   return payloads;
 }
 
-LoadPlan load_plan(const Parsed& parsed, const ClientConfig& config) {
+LoadPlan load_plan(const Parsed& parsed, const ClientConfig& config, double throughput) {
   const std::string keys = parsed.get("key-distribution");
   return {parsed.get("topic"),
           parsed.number("num-records"),
-          parsed.number32("throughput"),
+          throughput,
           config.number("buffer.memory"),
           std::max<int64_t>(1, parsed.number("reporting-interval")),
           std::max<int64_t>(0, parsed.number("transaction-duration-ms")),
@@ -206,6 +203,12 @@ LoadPlan load_plan(const Parsed& parsed, const ClientConfig& config) {
 int run_producer_perf(const Invocation& invocation, const Parsed& parsed) {
   start_tool_logging();
   keep_freed_memory();
+  const std::optional<double> throughput = parse_java_double(parsed.get("throughput"));
+  if (!throughput) {
+    return usage_and_die(
+        invocation, fmt::format("argument --throughput: could not convert '{0}' to Double (For input string: \"{0}\")",
+                                parsed.get("throughput")));
+  }
   if (!parsed.has("producer-props") && !parsed.has("producer.config") && !parsed.has("bootstrap-server")) {
     return usage_and_die(invocation, "Either --producer-props or --producer.config must be specified.");
   }
@@ -245,7 +248,7 @@ int run_producer_perf(const Invocation& invocation, const Parsed& parsed) {
       print_load(out, format, window);
     }
   };
-  const LoadPlan plan = load_plan(parsed, *config);
+  const LoadPlan plan = load_plan(parsed, *config, *throughput);
   if (plan.transaction_ms > 0) {
     if (!setup->producer.idempotence) {
       return report(invocation, {"org.apache.kafka.common.config.ConfigException",

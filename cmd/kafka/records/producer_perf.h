@@ -1,4 +1,4 @@
-// kz producer-perf-test: measures producer throughput and latency. Source: ProducerPerformance.java @ 3.4.0.
+// kz producer-perf-test: measures producer throughput and latency. Source: ProducerPerformance.java @ 3.9.1.
 #pragma once
 #include "cmd/cli/command.h"
 
