@@ -154,9 +154,13 @@ std::string number_format_cause(const std::string& text) {
 int report_usage_error(const Invocation& invocation, const UsageError& error) {
   const Command& command = *invocation.command;
   if (invocation.by_own_name()) return usage_and_die(invocation, error.message, error.hint);
-  const bool caught = command.grammar == Grammar::kJoptCaught || command.grammar == Grammar::kArgparse;
-  if (command.value_error != nullptr && (error.is_value_error() || caught)) {
-    return command.value_error(error);
+  if (command.value_error != nullptr && error.is_value_error()) return command.value_error(error);
+  if (command.value_error != nullptr && command.grammar == Grammar::kJoptCaught) {
+    UsageError without_hint = error;
+    without_hint.hint.clear();
+    const int status = command.value_error(without_hint);
+    hint_after_apache_error(invocation, error.hint);
+    return status;
   }
   switch (command.grammar) {
     case Grammar::kArgparse:
@@ -178,8 +182,11 @@ int report_usage_error(const Invocation& invocation, const UsageError& error) {
 
 int throw_usage_error(const Invocation& invocation, const UsageError& error) {
   if (invocation.by_own_name()) return usage_and_die(invocation, error.message, error.hint);
-  std::fprintf(stderr, "Exception in thread \"main\" %s: %s\n", error.exception.c_str(), error.message.c_str());
+  const bool caught = invocation.command->grammar == Grammar::kJoptCaught;
+  const std::string start = caught ? error.message + "\n" : "Exception in thread \"main\" ";
+  std::fprintf(stderr, "%s%s: %s\n", start.c_str(), error.exception.c_str(), error.message.c_str());
   if (!error.cause.empty()) std::fprintf(stderr, "Caused by: %s\n", error.cause.c_str());
+  if (caught) std::fputs("\n", stderr);
   hint_after_apache_error(invocation, error.hint);
   return 1;
 }

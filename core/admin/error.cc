@@ -71,7 +71,7 @@ AdminError AdminError::invalid_config(std::string text) {
 
 AdminError AdminError::unsupported_api(std::string_view request_name, std::string broker_release) {
   const std::string constant = api_constant(request_name);
-  AdminError out = of(ErrorCode::kUnsupportedVersion, "The broker does not support " + constant);
+  AdminError out = of(ErrorCode::kUnsupportedVersion, "The node does not support " + constant);
   out.set_details({.api = constant, .broker_release = std::move(broker_release)});
   return out;
 }

@@ -7,6 +7,7 @@
 #include "core/kafka/kraft/describe_quorum.h"
 #include "core/kafka/kraft/raft_voters.h"
 #include "core/kafka/kraft/unregister_controller.h"
+#include "core/text/host_port.h"
 
 namespace kz::admin {
 namespace {
@@ -35,7 +36,14 @@ AdminResult<QuorumDescription> read_quorum(const kafka::DescribeQuorumResponse& 
   }
   const auto add = [&](const Replica& r, const char* status) {
     out.replicas.push_back({r.replica_id, status, r.log_end_offset, leader->log_end_offset - r.log_end_offset,
-                            r.last_fetch_timestamp, r.last_caught_up_timestamp});
+                            r.last_fetch_timestamp, r.last_caught_up_timestamp, r.replica_directory_id});
+
+    const auto node = std::ranges::find(response.nodes, r.replica_id, &kafka::DescribeQuorumResponse::Node::node_id);
+    if (node == response.nodes.end()) return;
+    for (const auto& listener : node->listeners) {
+      out.replicas.back().endpoints.push_back(listener.name + "://" +
+                                              host_port_text(listener.host, static_cast<uint16_t>(listener.port)));
+    }
   };
   add(*leader, "Leader");
   for (const Replica& r : partition.current_voters) {

@@ -20,6 +20,9 @@ struct QuorumReplica {
   // In milliseconds since the epoch, by the leader's clock; -1 if unknown.
   int64_t last_fetch_timestamp = -1;
   int64_t last_caught_up_timestamp = -1;
+  // Zero and empty before Kafka 3.9.
+  kafka::Uuid directory_id{};
+  std::vector<std::string> endpoints{};  // such as "CONTROLLER://host:9093"
 };
 // {"node", "log_end_offset", "lag", "last_fetch_timestamp", "last_caught_up_timestamp", "status"}
 void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const QuorumReplica& replica);

@@ -73,6 +73,8 @@ class AclSteps {
         KZ_RETURN_IF_ERROR(store_.remove(filter, entries));
       }
     }
+    // Apache's tool does not list the ACLs after a change.
+    if (classic() && !options_.has("list") && !context_.invocation.by_own_name()) return {};
     return list();
   }
 

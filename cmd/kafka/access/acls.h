@@ -1,5 +1,5 @@
 // kz acls: lists, adds and removes ACLs, through the brokers or directly in ZooKeeper. Source: AclCommand.scala
-// @ 3.4.0.
+// @ 3.9.1.
 #pragma once
 #include <expected>
 #include <map>

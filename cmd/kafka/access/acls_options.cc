@@ -1,4 +1,4 @@
-// The options of kz acls and their validation. Source: AclCommandOptions in AclCommand.scala @ 3.4.0.
+// The options of kz acls and their validation. Source: AclCommandOptions in AclCommand.scala @ 3.9.1.
 
 #include "cmd/kafka/access/acls.h"
 #include "cmd/kafka/common/option_rules.h"

@@ -10,7 +10,6 @@
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/option_rules.h"
 #include "cmd/kafka/common/tool.h"
-#include "cmd/kafka/common/value_errors.h"
 #include "cmd/process/logging.h"
 #include "core/admin/credentials.h"
 #include "core/base/failure.h"
@@ -61,17 +60,6 @@ constexpr Option kTokenOptions[] = {
     kYesOption,
     kDryRunOption,
 };
-
-int print_token_error(Output& out, const ToolError& e) {
-  out.line("Error while executing delegation token command : " + e.message);
-  const int status = finish_output(out, 1);
-  log::Logger("kafka.admin.DelegationTokenCommand$").error("{}\n{}", e.to_string(), e.trace);
-  return status;
-}
-
-int token_value_error(const UsageError& e) {
-  return is_client_option_error(e) ? report_value_error(e) : print_value_error(e, print_token_error);
-}
 
 Fallible<void> check_token_usage(const Parsed& p) {
   OptionRules rules(p);
@@ -149,13 +137,12 @@ void print_tokens(Tool& tool, const std::vector<admin::DelegationToken>& tokens)
       line += (i == 0 ? "\n" : " ") + cells[i];
       if (cells[i].size() < kWidths[i]) line.append(kWidths[i] - cells[i].size(), ' ');
     }
-    tool.out.put(line);
+    tool.out.line(line);
   };
   row({"TOKENID", "HMAC", "OWNER", "REQUESTER", "RENEWERS", "ISSUEDATE", "EXPIRYDATE", "MAXDATE"});
   for (const auto& t : tokens) {
     row({t.id, to_base64(t.hmac), t.owner.text(), t.requester.text(), java_list(t.renewers), token_date(t.issue_ms),
          token_date(t.expiry_ms), token_date(t.max_ms)});
-    tool.out.line("");
   }
 }
 
@@ -206,7 +193,7 @@ std::expected<int, ToolError> expire_token(Tool& tool) {
   const int64_t period_ms = tool.options.number("expiry-time-period");
   const std::string when = period_ms <= 0 ? "now" : "in " + std::to_string(period_ms) + " ms";
   if (const auto status = tool.confirm("expire the token " + when)) return *status;
-  return change_expiry(tool, admin::expire_delegation_token, "expire", "expire-time-period : ", period_ms);
+  return change_expiry(tool, admin::expire_delegation_token, "expire", "expire-time-period :", period_ms);
 }
 
 std::expected<int, ToolError> describe_tokens(Tool& tool) {
@@ -214,10 +201,10 @@ std::expected<int, ToolError> describe_tokens(Tool& tool) {
   const bool classic = tool.format == Format::kClassic;
   if (classic) {
     tool.out.line(owners.empty() ? "Calling describe token operation for current user."
-                                 : "Calling describe token operation for owners :" + java_list(owners));
+                                 : "Calling describe token operation for owners: " + java_list(owners));
   }
   KZ_TRY(const auto tokens, or_execution_exception(tool.session.run(admin::describe_delegation_tokens, owners)));
-  if (classic) tool.out.line("Total number of tokens : " + std::to_string(tokens.size()));
+  if (classic) tool.out.put("Total number of tokens : " + std::to_string(tokens.size()));
   print_tokens(tool, tokens);
   return 0;
 }
@@ -235,7 +222,7 @@ int run_delegation_tokens(const Invocation& invocation, const Parsed& parsed) {
                       : parsed.has("renew")  ? renew_token
                       : parsed.has("expire") ? expire_token
                                              : describe_tokens;
-  return run_tool(invocation, parsed, parsed.get("bootstrap-server"), steps, print_token_error);
+  return run_tool(invocation, parsed, parsed.get("bootstrap-server"), steps, print_caught);
 }
 
 }  // namespace
@@ -251,9 +238,8 @@ const Command kDelegationTokensCommand{
         "Manages delegation tokens, which let a client authenticate as the token's owner. Brokers issue tokens only to "
         "authenticated clients. Compatible with kafka-delegation-tokens.sh.",
     .options = kTokenOptions,
-    .grammar = Grammar::kJoptUncaught,
+    .grammar = Grammar::kJoptCaught,
     .run = run_delegation_tokens,
-    .value_error = token_value_error,
     .examples =
         "kz delegation-tokens --command-config admin.properties --create --max-life-time-period -1\n"
         "kz delegation-tokens --command-config admin.properties --describe\n",

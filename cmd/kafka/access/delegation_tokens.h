@@ -1,5 +1,5 @@
 // kz delegation-tokens: manages delegation tokens (KIP-48), which let a client authenticate as the token's owner.
-// Source: DelegationTokenCommand.scala @ 3.4.0.
+// Source: DelegationTokenCommand.java @ 3.9.1.
 #pragma once
 #include "cmd/cli/command.h"
 

@@ -29,16 +29,8 @@ std::string api_text(const admin::SupportedApi& api, kafka::Release release) {
   return out + " [usable: " + std::to_string(std::min(known->max_version(release), api.max_version)) + "]";
 }
 
-bool implements_all(kafka::Release release, const std::vector<admin::SupportedApi>& apis) {
-  return std::ranges::all_of(apis, [&](const admin::SupportedApi& api) {
-    const kafka::ApiReleases* known = kafka::find_api_in(release, api.key);
-    return known != nullptr && api.max_version <= known->max_version(release);
-  });
-}
-
 // Like NodeApiVersions.toString(true): one API per line, in parentheses.
 std::string api_versions_text(const std::vector<admin::SupportedApi>& apis, kafka::Release release) {
-  if (release == kafka::k34 && !implements_all(release, apis)) release = kafka::k39;
   std::map<int16_t, std::string> lines;
   for (const auto& api : apis) lines[api.key] = api_text(api, release);
   for (const kafka::ApiReleases& api : kafka::kApiReleases) {
@@ -59,7 +51,7 @@ int run_broker_api_versions(const Invocation& invocation, const Parsed& parsed) 
   if (!rules.ok()) return usage_and_die(invocation, rules.problem());
   return run_tool(
       invocation, parsed, parsed.get("bootstrap-server"),
-      [](Tool& tool) { return show_api_versions(tool, kafka::k34); }, print_uncaught);
+      [](Tool& tool) { return show_api_versions(tool, kafka::k39); }, print_uncaught);
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
 // kz broker-api-versions: prints the APIs and versions that each broker supports.
-// Source: BrokerApiVersionsCommand.scala, NodeApiVersions.java @ 3.4.0 and 3.9.1.
+// Source: BrokerApiVersionsCommand.scala, NodeApiVersions.java @ 3.9.1.
 #pragma once
 #include <expected>
 
@@ -13,8 +13,7 @@ namespace kz::cmd {
 extern const Command kBrokerApiVersionsCommand;
 
 // The Steps of this tool and of `kafka-cluster.sh api-versions` (Kafka 4.4). `release` selects the Apache client whose
-// output is reproduced; it determines the API names, the usable versions and the format of a node. With k34, a broker
-// that is newer than Kafka 3.4 is shown as by the client of 3.9.
+// output is reproduced; it determines the API names, the usable versions and the format of a node.
 std::expected<int, ToolError> show_api_versions(Tool& tool, kafka::Release release);
 
 }  // namespace kz::cmd

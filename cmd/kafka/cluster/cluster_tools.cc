@@ -112,13 +112,6 @@ constexpr Option kMetadataQuorumOptions[] = {
     kWatchOption,
 };
 
-// Apache's tool catches every exception and prints its message, followed by its stack trace.
-int print_quorum_error(Output& out, const ToolError& e) {
-  const int status = finish_output(out, 1);
-  std::fprintf(stderr, "%s\n%s\n%s\n", e.message.c_str(), e.to_string().c_str(), e.trace.c_str());
-  return status;
-}
-
 std::expected<int, ToolError> show_cluster_id(Tool& tool) {
   KZ_TRY(const auto cluster, or_execution_exception(tool.session.run(admin::describe_cluster)));
   if (tool.format != Format::kClassic) {
@@ -216,15 +209,30 @@ int run_cluster(const Invocation& invocation, const Parsed& given) {
   }
   const std::string& command = parsed.words().front();
   if (command == "unregister-controller") {
-    return run_tool(invocation, parsed, servers, run_unregister_controller, print_quorum_error);
+    return run_caught_tool(invocation, parsed, servers, run_unregister_controller, print_caught);
   }
   if (command == "api-versions") {
-    return run_tool(invocation, parsed, servers, show_node_api_versions, print_quorum_error);
+    return run_caught_tool(invocation, parsed, servers, show_node_api_versions, print_caught);
   }
   const Steps steps = command == "unregister"       ? run_unregister_broker
                       : command == "list-endpoints" ? show_endpoints
                                                     : show_cluster_id;
-  return run_tool(invocation, parsed, servers, steps, print_terse_or_uncaught);
+  return run_caught_tool(invocation, parsed, servers, steps, print_caught);
+}
+
+// Formats [{"id": 0, "directoryId": null, "endpoints": ["CONTROLLER://host:9093"]}, ...].
+std::string quorum_nodes_text(const admin::QuorumDescription& quorum, bool observers) {
+  std::map<BrokerId, std::string> nodes;
+  for (const admin::QuorumReplica& r : quorum.replicas) {
+    if ((std::string_view(r.status) == "Observer") != observers) continue;
+
+    const std::string directory = r.directory_id.is_zero() ? "null" : "\"" + r.directory_id.to_string() + "\"";
+    const std::string endpoints =
+        r.endpoints.empty() ? "" : ", \"endpoints\": [\"" + join(r.endpoints, "\", \"") + "\"]";
+    append_separated(nodes[r.id], ", ",
+                     fmt::format(R"({{"id": {}, "directoryId": {}{}}})", r.id, directory, endpoints));
+  }
+  return "[" + join(nodes, ", ", [](const auto& node) { return node.second; }) + "]";
 }
 
 std::expected<int, ToolError> show_quorum_status(Tool& tool, const admin::QuorumDescription& quorum) {
@@ -244,8 +252,8 @@ std::expected<int, ToolError> show_quorum_status(Tool& tool, const admin::Quorum
   tool.out.line("HighWatermark:          " + std::to_string(quorum.high_watermark));
   tool.out.line("MaxFollowerLag:         " + std::to_string(quorum.max_follower_lag));
   tool.out.line("MaxFollowerLagTimeMs:   " + std::to_string(quorum.max_follower_lag_ms));
-  tool.out.line("CurrentVoters:          [" + join(quorum.voters, ",") + "]");
-  tool.out.line("CurrentObservers:       [" + join(quorum.observers, ",") + "]");
+  tool.out.line("CurrentVoters:          " + quorum_nodes_text(quorum, /*observers=*/false));
+  tool.out.line("CurrentObservers:       " + quorum_nodes_text(quorum, /*observers=*/true));
   return 0;
 }
 
@@ -267,12 +275,13 @@ std::expected<int, ToolError> show_quorum_replication(Tool& tool, const admin::Q
     } else {
       rows.add_object(r);
     }
-    table.push_back(
-        {std::to_string(r.id), std::to_string(r.log_end_offset), std::to_string(r.lag), fetched, caught_up, r.status});
+    table.push_back({std::to_string(r.id), r.directory_id.to_string(), std::to_string(r.log_end_offset),
+                     std::to_string(r.lag), fetched, caught_up, r.status});
   }
   if (tool.format != Format::kClassic) return rows.print(tool.out), 0;
-  put_java_table(tool.out, {"NodeId", "LogEndOffset", "Lag", "LastFetchTimestamp", "LastCaughtUpTimestamp", "Status"},
-                 table);
+  put_java_table(
+      tool.out,
+      {"NodeId", "DirectoryId", "LogEndOffset", "Lag", "LastFetchTimestamp", "LastCaughtUpTimestamp", "Status"}, table);
   return 0;
 }
 
@@ -295,8 +304,8 @@ int run_metadata_quorum(const Invocation& invocation, const Parsed& parsed) {
                  stderr);
       return 1;
     }
-    return run_tool(invocation, parsed, parsed.get("bootstrap-server"), add ? add_controller : remove_controller,
-                    print_terse_or_uncaught);
+    return run_caught_tool(invocation, parsed, parsed.get("bootstrap-server"), add ? add_controller : remove_controller,
+                           print_caught);
   }
   if (parsed.has("status") == parsed.has("replication")) {
     std::fputs(parsed.has("status")
@@ -309,7 +318,7 @@ int run_metadata_quorum(const Invocation& invocation, const Parsed& parsed) {
     std::fputs("The option --human-readable is only supported along with --replication\n", stderr);
     return 1;
   }
-  return run_tool(invocation, parsed, parsed.get("bootstrap-server"), show_quorum, print_quorum_error);
+  return run_caught_tool(invocation, parsed, parsed.get("bootstrap-server"), show_quorum, print_caught);
 }
 
 }  // namespace
@@ -348,8 +357,7 @@ const Command kMetadataQuorumCommand{
     .grammar = Grammar::kArgparse,
     .run = run_metadata_quorum,
     .program = "kafka-metadata-quorum",
-    .sub_commands = "describe",
-    .newer_sub_commands = "add-controller|remove-controller",
+    .sub_commands = "describe|add-controller|remove-controller",
     .examples =
         "kz metadata-quorum describe --status\n"
         "kz metadata-quorum describe --replication\n"};

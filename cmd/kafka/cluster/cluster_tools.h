@@ -1,5 +1,5 @@
 // kz cluster and kz metadata-quorum: tools for the nodes of a cluster and for the KRaft controller quorum.
-// Source: ClusterTool.scala, MetadataQuorumCommand.java @ 3.4.0.
+// Source: ClusterTool.java, MetadataQuorumCommand.java @ 3.9.1.
 #pragma once
 #include "cmd/cli/command.h"
 

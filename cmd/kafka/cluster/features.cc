@@ -82,11 +82,8 @@ constexpr Option kFeaturesOptions[] = {
     kWatchOption,
 };
 
-// Apache's tool prints every command-line error in this form.
-int features_usage_error(const UsageError& e) {
-  std::fprintf(stderr, "Command line error: %s. Type --help for help.\n", e.message.c_str());
-  return 1;
-}
+// Apache's tool prints only the message of every error.
+int print_features_error(Output& out, const ToolError& e) { return print_caught(out, message_only_error(e.message)); }
 
 // Parses NAME=LEVEL.
 std::expected<std::pair<std::string, int16_t>, ToolError> read_feature_level(const std::string& text) {
@@ -220,8 +217,8 @@ int run_features(const Invocation& invocation, const Parsed& parsed) {
   if (parsed.words().front() == "feature-dependencies") return show_dependencies(parsed);
   if (parsed.has("upgrade-all") || parsed.has("downgrade-all")) return 0;
   const bool describe = parsed.words().front() == "describe";
-  return run_tool(invocation, parsed, parsed.get("bootstrap-server"), describe ? show_features : change_features,
-                  print_terse_or_uncaught);
+  return run_caught_tool(invocation, parsed, parsed.get("bootstrap-server"), describe ? show_features : change_features,
+                         print_features_error);
 }
 
 }  // namespace
@@ -254,8 +251,8 @@ std::expected<admin::FeatureLevels, ToolError> read_feature_updates(const Parsed
     if (level == 0) {
       const std::vector<std::string> known(metadata_releases().begin() + kFirstUpgradable - 1,
                                            metadata_releases().end());
-      return std::unexpected(message_only_error("Unsupported metadata version " + *release +
-                                                ". Supported metadata versions are " + join(known, ", ")));
+      return std::unexpected(message_only_error("Unsupported metadata.version " + *release +
+                                                ". Supported metadata.version are " + join(known, ", ")));
     }
     out[kMetadataVersion] = level;
   }
@@ -294,10 +291,9 @@ const Command kFeaturesCommand{
     .options = kFeaturesOptions,
     .grammar = Grammar::kArgparse,
     .run = run_features,
-    .value_error = features_usage_error,
     .program = "kafka-features",
-    .sub_commands = "describe|upgrade|downgrade|disable|version-mapping",
-    .newer_sub_commands = "feature-dependencies",
+    .sub_commands = "describe|upgrade|downgrade|disable",
+    .newer_sub_commands = "version-mapping|feature-dependencies",
     .examples =
         "kz features describe\n"
         "kz features upgrade --feature metadata.version=8 --dry-run\n",

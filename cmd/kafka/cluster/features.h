@@ -1,4 +1,4 @@
-// kz features: shows and changes the feature levels of a cluster. Source: FeatureCommand.scala @ 3.4.0 and 2.7.1.
+// kz features: shows and changes the feature levels of a cluster. Source: FeatureCommand.java @ 3.9.1 and 2.7.1.
 #pragma once
 #include <cstdint>
 #include <expected>

@@ -74,23 +74,20 @@ std::expected<int, ToolError> show_log_dirs(Tool& tool) {
   KZ_TRY(const auto cluster, or_execution_exception(tool.session.run(admin::describe_cluster)));
   std::set<BrokerId> registered;
   for (const auto& node : cluster.nodes) registered.insert(node.id);
-  std::set<BrokerId> wanted = registered;
-  if (tool.options.has("broker-list")) {
-    wanted.clear();
-    for (const std::string& text : without_empty(java_split(tool.options.get("broker-list")))) {
-      KZ_TRY(const auto id, java_int(text));
-      wanted.insert(id);
-    }
+  std::set<BrokerId> wanted;
+  for (const std::string& text : without_empty(java_split(tool.options.get("broker-list")))) {
+    KZ_TRY(const auto id, java_int(text));
+    wanted.insert(id);
   }
+  if (wanted.empty()) wanted = registered;
   const bool classic = tool.format == Format::kClassic;
   std::vector<BrokerId> missing;
   std::ranges::set_difference(wanted, registered, std::back_inserter(missing));
   if (!missing.empty()) {
     const std::string problem = "The given brokers do not exist from --broker-list: " + join(missing, ",") +
                                 ". Current existent brokers: " + join(registered, ",");
-    if (!classic) return std::unexpected(illegal_argument(problem));
-    tool.out.line("ERROR: " + problem);
-    return tool.strict() ? 1 : 0;
+    return std::unexpected(
+        message_only_error(classic && !tool.invocation.by_own_name() ? "ERROR: " + problem : problem));
   }
   if (classic) tool.out.line("Querying brokers for log directories information");
   tool.out.flush();
@@ -127,22 +124,21 @@ int run_log_dirs(const Invocation& invocation, const Parsed& parsed) {
   rules.require({"bootstrap-server"});
   if (!invocation.by_own_name()) rules.require({"describe"});
   if (!rules.ok()) return usage_and_die(invocation, rules.problem());
-  return run_tool(invocation, parsed, parsed.get("bootstrap-server"), show_log_dirs, print_uncaught);
+  return run_tool(invocation, parsed, parsed.get("bootstrap-server"), show_log_dirs, print_caught);
 }
 
 }  // namespace
 
 void print_log_dirs_json(Output& out, const admin::BrokerLogDirs& brokers, const std::set<std::string>& topics) {
   const auto text = [](const boost::json::value& value) { return boost::json::serialize(value); };
-  out.put("{\"version\":1,\"brokers\":[");
+  out.put("{\"brokers\":[");
   const char* before_broker = "";
   for (const auto& [id, dirs] : brokers) {
     KZ_ASSERT(dirs.has_value());
     out.put(std::exchange(before_broker, ",") + ("{\"broker\":" + std::to_string(id)) + ",\"logDirs\":[");
     const char* before_dir = "";
     for (const auto& dir : *dirs) {
-      out.put(std::exchange(before_dir, ",") + ("{\"logDir\":" + text(boost::json::string(dir.path))) +
-              ",\"error\":" + text(exception_or_null(dir.error)) + ",\"partitions\":[");
+      out.put(std::exchange(before_dir, ",") + std::string("{\"partitions\":["));
       const char* before_partition = "";
       for (const auto& t : dir.topics) {
         if (!topics.empty() && !topics.contains(t.name)) continue;
@@ -153,11 +149,12 @@ void print_log_dirs_json(Output& out, const admin::BrokerLogDirs& brokers, const
                   ",\"isFuture\":" + (p.is_future ? "true}" : "false}"));
         }
       }
-      out.put("]}");
+      out.put("],\"error\":" + text(exception_or_null(dir.error)) +
+              ",\"logDir\":" + text(boost::json::string(dir.path)) + "}");
     }
     out.put("]}");
   }
-  out.line("]}");
+  out.line("],\"version\":1}");
 }
 
 const Command kLogDirsCommand{
@@ -169,7 +166,7 @@ const Command kLogDirsCommand{
     .description =
         "Prints one JSON document, like Apache's kafka-log-dirs.sh. With --output, prints one row per replica.",
     .options = kLogDirsOptions,
-    .grammar = Grammar::kJoptUncaught,
+    .grammar = Grammar::kJoptCaught,
     .run = run_log_dirs,
     .examples =
         "kz log-dirs --describe -o table\n"

@@ -1,5 +1,5 @@
-// kz log-dirs: prints the log directories of brokers and the size of each replica. Source: LogDirsCommand.scala
-// @ 3.4.0.
+// kz log-dirs: prints the log directories of brokers and the size of each replica. Source: LogDirsCommand.java
+// @ 3.9.1.
 #pragma once
 #include <set>
 #include <string>

@@ -28,7 +28,7 @@ OptionRules& OptionRules::reject_if(bool violated, std::string_view message) {
 Fallible<void> check_server_list(const std::string& servers) {
   const auto parsed = parse_bootstrap(servers);
   if (parsed.bad.empty() && !parsed.servers.empty()) return {};
-  return failure("Please provide valid host:port like host1:9091,host2:9092\n ");
+  return failure("Please provide valid host:port like host1:9091,host2:9092\n");
 }
 
 Parsed with_command_config(Parsed parsed, const char* old_name) {

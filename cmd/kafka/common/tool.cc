@@ -109,7 +109,8 @@ int run_steps(const Invocation& invocation, const Parsed& options, const std::st
 
 int run_tool(const Invocation& invocation, const Parsed& options, const std::string& servers, const Steps& steps,
              const PrintError& print_error) {
-  return run_steps(invocation, options, servers, steps, print_error, print_uncaught);
+  const bool caught = invocation.command->grammar == Grammar::kJoptCaught;
+  return run_steps(invocation, options, servers, steps, print_error, caught ? print_caught : print_uncaught);
 }
 
 int run_caught_tool(const Invocation& invocation, const Parsed& options, const std::string& servers, const Steps& steps,
@@ -186,11 +187,18 @@ int print_terse_or_uncaught(Output& out, const ToolError& error) {
   return status;
 }
 
-PrintError print_failed_command(std::string what) {
-  return [what = std::move(what)](Output& out, const ToolError& e) {
+int print_caught(Output& out, const ToolError& error) {
+  const int status = finish_output(out, 1);
+  std::fprintf(stderr, "%s\n", error.message.c_str());
+  if (error.code != ToolErrc::kTerse) std::fprintf(stderr, "%s\n%s\n", error.to_string().c_str(), error.trace.c_str());
+  return status;
+}
+
+PrintError print_failed_command(std::string what, const char* main_class) {
+  return [what = std::move(what), main_class](Output& out, const ToolError& e) {
     out.line("Error while executing " + what + " command : " + e.message);
     const int status = finish_output(out, 1);
-    print_stack_trace(e);
+    log::Logger(main_class).error("{}\n{}", e.to_string(), e.trace);
     return status;
   };
 }

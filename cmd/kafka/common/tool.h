@@ -53,8 +53,12 @@ using PrintError = std::function<int(Output&, const ToolError&)>;
 int print_uncaught(Output& out, const ToolError& error);
 // A PrintError that prints only the message of a kTerse error, and any other error like print_uncaught(); status 1.
 int print_terse_or_uncaught(Output& out, const ToolError& error);
-// A PrintError that prints "Error while executing WHAT command : MESSAGE" and then the exception; status 1.
-PrintError print_failed_command(std::string what);
+// A PrintError for tools whose main() catches every exception. Prints the message, and then the stack trace unless the
+// error is kTerse; status 1.
+int print_caught(Output& out, const ToolError& error);
+// A PrintError that prints "Error while executing WHAT command : MESSAGE", and logs the exception under the name of the
+// tool's class; status 1.
+PrintError print_failed_command(std::string what, const char* main_class);
 
 // Connects to `servers` (the value of --bootstrap-server or its equivalent), runs the steps and returns the exit
 // status. Applies --command-config, --output and --watch if the tool has these options.

@@ -61,11 +61,11 @@ ToolError illegal_argument(std::string message, std::string hint_text) {
 }
 
 ToolError admin_operation(std::string message, std::string hint_text) {
-  return {"kafka.admin.AdminOperationException", std::move(message), std::move(hint_text)};
+  return {"org.apache.kafka.server.common.AdminOperationException", std::move(message), std::move(hint_text)};
 }
 
 ToolError admin_command_failed(std::string message, std::string hint_text) {
-  return {"kafka.common.AdminCommandFailedException", std::move(message), std::move(hint_text)};
+  return {"org.apache.kafka.server.common.AdminCommandFailedException", std::move(message), std::move(hint_text)};
 }
 
 ToolError message_only_error(std::string message, std::string hint_text) {

@@ -166,7 +166,7 @@ int32_t UserJson::Value::int32() const {
       *number <= std::numeric_limits<int32_t>::max()) {
     return static_cast<int32_t>(*number);
   }
-  document_->fail("Expected `Int` value, received " + json::serialize(*node_), *node_);
+  document_->fail("Expected `Integer` value, received " + json::serialize(*node_), *node_);
   return 0;
 }
 

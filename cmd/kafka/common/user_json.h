@@ -1,6 +1,6 @@
 // Reads JSON input files such as reassignment plans. The accessors check each value's type. The first mismatch is
 // recorded as an error with Apache's message and, in the hint, the line and column.
-// Source of the messages: kafka/utils/json/JsonValue.scala, JsonObject.scala, DecodeJson.scala @ 3.4.0.
+// Source of the messages: JsonValue.java, JsonObject.java, DecodeJson.java @ 3.9.1.
 #pragma once
 #include <cstdint>
 #include <expected>

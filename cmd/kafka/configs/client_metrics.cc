@@ -34,11 +34,13 @@ constexpr Option kClientMetricsOptions[] = {
      .kind = ArgKind::kString,
      .metavar = "String: k1=v1,k2=v2",
      .help = "Select clients by regular expressions for client_id, client_instance_id, client_software_name, "
-             "client_software_version, client_source_address and client_source_port."},
+             "client_software_version, client_source_address and client_source_port.",
+     .repeatable = true},
     {.name = "metrics",
      .kind = ArgKind::kString,
      .metavar = "String: m1,m2",
-     .help = "Prefixes of the metric names to collect, or * for all metrics."},
+     .help = "Prefixes of the metric names to collect, or * for all metrics.",
+     .repeatable = true},
     {.name = "name", .kind = ArgKind::kString, .metavar = "String: name", .help = "Name of the subscription."},
     kOutputOption,
     kWatchOption,
@@ -117,7 +119,7 @@ std::expected<int, ToolError> change_metrics(Tool& tool) {
     for (const auto& [option, key] :
          {std::pair("interval", "interval.ms"), std::pair("metrics", "metrics"), std::pair("match", "match")}) {
       if (!o.has(option)) continue;
-      const std::string value = o.get(option);
+      const std::string value = join(o.all(option), ",");
       changes.emplace_back(key, value.empty() ? std::nullopt : std::optional(value));
     }
   }
@@ -157,7 +159,8 @@ int run_client_metrics(const Invocation& invocation, const Parsed& parsed) {
     if (tool.options.has("list")) return list_metrics(tool);
     return tool.options.has("describe") ? describe_metrics(tool) : change_metrics(tool);
   };
-  return run_tool(invocation, parsed, parsed.get("bootstrap-server"), steps, print_failed_command("client metrics"));
+  return run_tool(invocation, parsed, parsed.get("bootstrap-server"), steps,
+                  print_failed_command("client metrics", "org.apache.kafka.tools.ClientMetricsCommand"));
 }
 
 }  // namespace
@@ -171,7 +174,7 @@ const Command kClientMetricsCommand{
         "Lists, describes, changes and deletes client metrics subscriptions (KIP-714) on KRaft clusters. Compatible "
         "with kafka-client-metrics.sh.",
     .options = kClientMetricsOptions,
-    .grammar = Grammar::kJoptUsage,
+    .grammar = Grammar::kJoptCaught,
     .run = run_client_metrics,
     .examples =
         "kz client-metrics --list\n"

@@ -74,7 +74,8 @@ int run_configs(const Invocation& invocation, const Parsed& parsed) {
   start_tool_logging();
   OptionRules rules(parsed);
   rules.reject_if(invocation.args.empty(),
-                  "This tool helps to manipulate and describe entity config for a topic, client, user, broker or ip");
+                  "This tool helps to manipulate and describe entity config for a topic, client, user, broker, ip or "
+                  "client-metrics");
   rules.reject_if(parsed.has("alter") == parsed.has("describe"),
                   "Command must include exactly one action: --describe, --alter");
   rules.exclude("describe", {"add-config", "delete-config"});

@@ -1,5 +1,5 @@
 // kz configs: describes and changes the configs of topics, brokers and broker loggers, client quotas and SCRAM
-// credentials. Source: ConfigCommand.scala @ 3.4.0; --zookeeper also supports the operations of 2.7.1.
+// credentials. Source: ConfigCommand.scala @ 3.9.1; --zookeeper also supports the operations of 2.7.1.
 #pragma once
 #include <expected>
 #include <map>

@@ -1,4 +1,4 @@
-// The options of kz configs and their validation. Source: ConfigCommandOptions in ConfigCommand.scala @ 3.4.0.
+// The options of kz configs and their validation. Source: ConfigCommandOptions in ConfigCommand.scala @ 3.9.1.
 #include <algorithm>
 #include <set>
 
@@ -95,8 +95,8 @@ constexpr EntityFlag kNameFlags[] = {{"topic", "topics"},
                                      {"group", "groups"}};
 constexpr EntityFlag kDefaultFlags[] = {
     {"client-defaults", "clients"}, {"user-defaults", "users"}, {"broker-defaults", "brokers"}, {"ip-defaults", "ips"}};
-const std::vector<std::string> kBrokerTypes = {"topics", "clients", "users", "brokers", "ips", "broker-loggers"};
-const std::vector<std::string> kNewerTypes = {"client-metrics", "groups"};  // since Kafka 3.7 and 4.0
+const std::vector<std::string> kBrokerTypes = {"topics", "clients",        "users",         "brokers",
+                                               "ips",    "broker-loggers", "client-metrics"};
 const std::vector<std::string> kZooKeeperTypes = {"topics", "clients", "users", "brokers"};
 
 bool in(const std::vector<std::string>& list, const std::string& item) {
@@ -142,9 +142,10 @@ Fallible<void> check_config_request(const Parsed& p, const ConfigRequest& r) {
   if (!repeated.empty()) return failure("Duplicate entity type(s) specified: " + join(repeated, ","));
   const auto& allowed = zookeeper ? kZooKeeperTypes : kBrokerTypes;
   for (const auto& type : r.types) {
-    if (!in(allowed, type) && (zookeeper || !in(kNewerTypes, type))) {
+    if (!in(allowed, type) && (zookeeper || type != "groups")) {  // since Kafka 4.0
       return failure("Invalid entity type " + type + ", the entity type must be one of " + join(allowed, ", ") +
-                     " with the " + (zookeeper ? "--zookeeper" : "--bootstrap-server") + " argument");
+                     " with a " + (zookeeper ? "--zookeeper" : "--bootstrap-server or --bootstrap-controller") +
+                     " argument");
     }
   }
   if (r.types.empty()) return failure("At least one entity type must be specified");
@@ -160,16 +161,14 @@ Fallible<void> check_config_request(const Parsed& p, const ConfigRequest& r) {
   }
   const bool named = std::any_of(r.names.begin(), r.names.end(), [](const auto& n) { return !n.empty(); });
   if (!has("bootstrap-server") && !has("zookeeper")) {
-    return failure("One of the required --bootstrap-server or --zookeeper arguments must be specified");
+    return failure(
+        "One of the required --bootstrap-server, --bootstrap-controller, or --zookeeper arguments must be specified");
   }
   if (has("bootstrap-server") && has("zookeeper"))
-    return failure("Only one of --bootstrap-server or --zookeeper must be specified");
+    return failure("Only one of --bootstrap-server, --bootstrap-controller, and --zookeeper can be specified");
   if (has("all") && has("zookeeper")) return failure("--bootstrap-server must be specified for --all");
   if (has("zk-tls-config-file") && has("bootstrap-server")) {
-    return failure(
-        "--bootstrap-server doesn't support --zk-tls-config-file option. If you intend the command to communicate "
-        "directly with ZooKeeper, please use the option --zookeeper instead of --bootstrap-server. Otherwise, "
-        "remove the --zk-tls-config-file option.");
+    return failure("Only the --zookeeper option can be used with the --zk-tls-config-file option.");
   }
   if (named && (types.contains("brokers") || types.contains("broker-loggers")) && !java_int(r.name())) {
     return failure("The entity name for " + r.type() + " must be a valid integer broker id, but it is: " + r.name());

@@ -1,4 +1,4 @@
-// kz configs for topics, brokers, broker loggers, client metrics and groups. Source: ConfigCommand.scala @ 3.4.0.
+// kz configs for topics, brokers, broker loggers, client metrics and groups. Source: ConfigCommand.scala @ 3.9.1.
 #include <algorithm>
 
 #include "cmd/kafka/common/error_hints.h"
@@ -99,7 +99,10 @@ std::expected<int, ToolError> describe_resource_configs(Tool& tool, const Config
     const auto found = described.find(name);
     if (found == described.end()) continue;
     if (!found->second) return std::unexpected(describe_configs_error(found->second.error(), type, name));
-    for (const admin::ConfigEntry& entry : *found->second) {
+
+    std::vector<admin::ConfigEntry> entries = *found->second;
+    std::ranges::sort(entries, {}, &admin::ConfigEntry::name);
+    for (const admin::ConfigEntry& entry : entries) {
       if (!all && !admin::is_dynamic_config(type, name, entry)) continue;
       if (tool.format == Format::kClassic) {
         print_config_line(tool.out, entry);

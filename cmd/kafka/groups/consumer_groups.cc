@@ -17,9 +17,8 @@
 namespace kz::cmd {
 namespace {
 
-constexpr const char* kGroupStates[] = {"PreparingRebalance", "CompletingRebalance", "Stable", "Dead", "Empty"};
-// The states that KIP-848 adds. The error message omits them, because it is that of Kafka 3.4's tool.
-constexpr const char* kConsumerProtocolStates[] = {"Assigning", "Reconciling"};
+constexpr const char* kGroupStates[] = {"PreparingRebalance", "CompletingRebalance", "Stable", "Dead", "Empty",
+                                        "Assigning",          "Reconciling"};
 
 constexpr Verb kConsumerGroupsVerbs[] = {
     {"list", "", "List the consumer groups.", nullptr, "--list"},
@@ -42,23 +41,40 @@ Parsed with_reset_defaults(const Invocation& invocation, Parsed parsed) {
 std::expected<std::vector<std::string>, ToolError> read_states(const std::string& text) {
   std::vector<std::string> states;
   for (const std::string& part : text.empty() ? std::vector<std::string>{} : java_split(text)) {
-    states.emplace_back(trim(part));
-    const auto named = [&states](const char* state) { return states.back() == state; };
-    if (std::ranges::any_of(kGroupStates, named) || std::ranges::any_of(kConsumerProtocolStates, named)) continue;
-    return std::unexpected(
-        illegal_argument("Invalid state list '" + text + "'. Valid states are: " + join(kGroupStates, ", ")));
+    const auto* state =
+        std::ranges::find(kGroupStates, lower(trim(part)), [](const char* name) { return lower(name); });
+    if (state == std::end(kGroupStates)) {
+      return std::unexpected(
+          illegal_argument("Invalid state list '" + text + "'. Valid states are: " + join(kGroupStates, ", ")));
+    }
+    states.emplace_back(*state);
   }
   return states;
 }
 
-// Implements --list --type, with the output layout of Kafka 4's tool.
+// Prints the table of --list with --type or --state.
+void print_group_table(Tool& tool, const auto& groups) {
+  size_t width = 15;
+  for (const auto& g : groups) width = std::max(width, g.id.size());
+
+  const auto row = [&](const std::string& id, const std::string& type, const std::string& state) {
+    std::string line = fmt::format("{:<{}}", id, width + 10);
+    if (tool.options.has("type")) line += fmt::format(" {:<20}", type);
+    if (tool.options.has("state")) line += fmt::format(" {:<20}", state);
+    tool.out.line(line);
+  };
+  row("GROUP", "TYPE", "STATE");
+  for (const auto& g : groups) row(g.id, g.type_name(), g.state);
+}
+
+// Implements --list --type.
 std::expected<int, ToolError> list_typed_groups(Tool& tool) {
   const std::string given = tool.options.get("type");
   std::vector<std::string> types;
   for (const std::string& part : given.empty() ? std::vector<std::string>{} : java_split(lower(given))) {
     types.emplace_back(trim(part));
     if (types.back() == "classic" || types.back() == "consumer") continue;
-    return std::unexpected(illegal_argument("Invalid types list '" + given + "'. Valid types are: Classic, Consumer"));
+    return std::unexpected(illegal_argument("Invalid types list '" + given + "'. Valid types are: Consumer, Classic"));
   }
   KZ_TRY(const auto states, read_states(tool.options.get("state")));
   const auto groups =
@@ -71,14 +87,7 @@ std::expected<int, ToolError> list_typed_groups(Tool& tool) {
     rows.print(tool.out);
     return 0;
   }
-  size_t width = 15;
-  for (const auto& g : *groups) width = std::max(width, g.id.size());
-  const auto row = [&](const std::string& id, const std::string& type, const std::string& state) {
-    const std::string line = fmt::format("{:<{}} {:<20}", id, width + 10, type);
-    tool.out.line(tool.options.has("state") ? line + fmt::format(" {:<20}", state) : line);
-  };
-  row("GROUP", "TYPE", "STATE");
-  for (const auto& g : *groups) row(g.id, g.type_name(), g.state);
+  print_group_table(tool, *groups);
   return 0;
 }
 
@@ -94,10 +103,7 @@ std::expected<int, ToolError> list_groups(Tool& tool) {
     for (const auto& g : *groups) rows.add_object(g);
     rows.print(tool.out);
   } else if (tool.options.has("state")) {
-    size_t width = 15;
-    for (const auto& g : *groups) width = std::max(width, g.id.size());
-    tool.out.line(fmt::format("{:<{}} {}", "GROUP", width, "STATE"));
-    for (const auto& g : *groups) tool.out.line(fmt::format("{:<{}} {}", g.id, width, g.state));
+    print_group_table(tool, *groups);
   } else {
     for (const auto& g : *groups) tool.out.line(g.id);
   }

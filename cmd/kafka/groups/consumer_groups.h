@@ -1,5 +1,5 @@
 // `kz consumer-groups` lists, describes and deletes consumer groups, and resets and deletes their offsets. This header
-// also connects the command's source files. Source: ConsumerGroupCommand.scala @ 3.4.0.
+// also connects the command's source files. Source: ConsumerGroupCommand.java @ 3.9.1.
 #pragma once
 #include <expected>
 #include <span>

@@ -1,4 +1,4 @@
-// Implements `kz consumer-groups --describe`. Column widths and messages: ConsumerGroupCommand.scala @ 3.4.0.
+// Implements `kz consumer-groups --describe`. Column widths and messages: ConsumerGroupCommand.java @ 3.9.1.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -13,8 +13,8 @@
 namespace kz::cmd {
 namespace {
 
-// Prints a notice if the group is missing, empty or rebalancing. Returns whether its table should be printed.
-bool print_state_notice(Output& out, const std::string& group, const std::string& state, size_t rows) {
+// Prints a notice if the group is missing, empty or rebalancing. Returns whether the group exists.
+bool print_state_notice(Output& out, const std::string& group, const std::string& state) {
   if (state == "Dead") {
     put_error(out, "Consumer group '" + group + "' does not exist.");
     return false;
@@ -30,7 +30,7 @@ bool print_state_notice(Output& out, const std::string& group, const std::string
                                   : "\nWarning: Consumer group '%s' is rebalancing.\n",
                  group.c_str());
   }
-  return rows > 0;
+  return true;
 }
 
 std::string assignment_text(const std::vector<TopicPartition>& assignment) {
@@ -68,7 +68,7 @@ void print_member_table(Output& out, const std::string& group, const std::vector
 }
 
 void print_state(Output& out, const std::string& group, const admin::GroupDescription& d) {
-  const std::string coordinator = fmt::format("{}:{} ({})", d.coordinator.host, d.coordinator.port, d.coordinator.id);
+  const std::string coordinator = fmt::format("{}:{}  ({})", d.coordinator.host, d.coordinator.port, d.coordinator.id);
   const size_t width =
       std::max<size_t>(25, coordinator.size());  // Apache's tool applies this width to the group column
   const auto row = [&](const auto& name, const auto& broker, const auto& assignor, const auto& state,
@@ -107,7 +107,7 @@ std::expected<int, ToolError> describe_offsets(Tool& tool, admin::GroupSet group
   rows.stream_to(tool.out);
   lags.for_each([&](const admin::GroupLag& g) {
     if (tool.format == Format::kClassic) {
-      if (print_state_notice(tool.out, g.group, g.description.state, g.partitions.size()))
+      if (print_state_notice(tool.out, g.group, g.description.state) && !g.partitions.empty())
         print_offset_table(tool.out, g);
       return;
     }
@@ -147,7 +147,7 @@ std::expected<int, ToolError> describe_members_or_state(Tool& tool, admin::Group
   for (const auto& [group, d] : described) {
     missing = missing || !d->exists();
     if (tool.format == Format::kClassic) {
-      if (!print_state_notice(tool.out, group, d->state, members ? d->members.size() : 1)) continue;
+      if (!print_state_notice(tool.out, group, d->state)) continue;
       if (members) {
         print_member_table(tool.out, group, d->members, tool.options.has("verbose"));
       } else {

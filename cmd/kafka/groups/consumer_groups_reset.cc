@@ -123,7 +123,7 @@ void print_reset_notices(Tool& tool, const std::string& group, const admin::Grou
     notice(fmt::format("Warn: Partition {} from topic {} is empty. Falling back to latest known offset.", tp.partition,
                        tp.topic));
   }
-  const log::Logger logger("kafka.admin.ConsumerGroupCommand$");
+  const log::Logger logger("org.apache.kafka.tools.consumer.group.ConsumerGroupCommand");
   for (const admin::ClampedOffset& c : reset.clamped) {
     if (c.requested == c.limit) continue;
     logger.warn("New offset ({}) is {} offset for topic partition {}. Value will be set to {}", c.requested,

@@ -100,7 +100,8 @@ int run_groups(const Invocation& invocation, const Parsed& parsed) {
     rules.exclude(kind, {"consumer", "group-type", "protocol", "share", "streams"});
   }
   if (!rules.ok()) return usage_and_die(invocation, rules.problem());
-  return run_tool(invocation, parsed, parsed.get("bootstrap-server"), list_all_groups, print_failed_command("groups"));
+  return run_tool(invocation, parsed, parsed.get("bootstrap-server"), list_all_groups,
+                  print_failed_command("groups", "org.apache.kafka.tools.GroupsCommand"));
 }
 
 }  // namespace

@@ -149,8 +149,9 @@ class StreamsReset {
       Names members;
       for (const admin::GroupMember& m : described.members) {
         members.push_back(fmt::format(
-            "(memberId={}, groupInstanceId={}, clientId={}, host={}, assignment=(topicPartitions={}))", m.id,
-            m.instance_id.empty() ? "null" : m.instance_id, m.client_id, m.host, join(m.assignment, ",")));
+            "(memberId={}, groupInstanceId={}, clientId={}, host={}, assignment=(topicPartitions={}), "
+            "targetAssignment=Optional.empty)",
+            m.id, m.instance_id.empty() ? "null" : m.instance_id, m.client_id, m.host, join(m.assignment, ",")));
       }
       return std::unexpected(ToolError{
           "java.lang.IllegalStateException",

@@ -72,7 +72,7 @@ int run_delete_records(const Invocation& invocation, const Parsed& parsed) {
   }
   const OptionRules rules = OptionRules(parsed).require({"bootstrap-server", "offset-json-file"});
   if (!rules.ok()) return usage_and_die(invocation, rules.problem());
-  return run_tool(invocation, parsed, parsed.get("bootstrap-server"), delete_records_steps, print_uncaught);
+  return run_tool(invocation, parsed, parsed.get("bootstrap-server"), delete_records_steps, print_caught);
 }
 
 }  // namespace
@@ -115,7 +115,7 @@ const Command kDeleteRecordsCommand{
         "Advances the log start offset of each partition to the offset in the file. Errors are printed per partition. "
         "Compatible with kafka-delete-records.sh; under that name the exit status is 0 even if a partition fails.",
     .options = kDeleteRecordsOptions,
-    .grammar = Grammar::kJoptUncaught,
+    .grammar = Grammar::kJoptCaught,
     .run = run_delete_records,
     .examples = "kz delete-records --offset-json-file offsets.json\n"};
 

@@ -1,4 +1,4 @@
-// kz delete-records: deletes records by advancing the log start offset. Source: DeleteRecordsCommand.scala @ 3.4.0.
+// kz delete-records: deletes records by advancing the log start offset. Source: DeleteRecordsCommand.java @ 3.9.1.
 #pragma once
 #include <expected>
 #include <map>

@@ -79,7 +79,7 @@ constexpr Option kPreferredElectionOptions[] = {
 // Runs the checks of Apache's validate().
 Fallible<void> check_election_usage(const Parsed& p) {
   std::string missing;
-  for (const char* name : {"election-type", "bootstrap-server"}) {
+  for (const char* name : {"bootstrap-server", "election-type"}) {
     if (!p.has(name)) append_separated(missing, ", ", name);
   }
   if (!missing.empty()) return failure("Missing required option(s): " + missing);
@@ -229,7 +229,7 @@ int run_leader_election(const Invocation& invocation, const Parsed& parsed) {
                    "Cannot parse argument '" + given + "' of option election-type",
                    "valid election types are preferred and unclean"},
                   {"joptsimple.ValueConversionException", "Value [" + given + "] is not one of [[PREFERRED,UNCLEAN]]"}),
-        print_uncaught);
+        print_caught);
   }
   if (const auto valid = check_election_usage(parsed); !valid) {
     return throw_usage_error(invocation,
@@ -238,7 +238,7 @@ int run_leader_election(const Invocation& invocation, const Parsed& parsed) {
   return run_tool(
       invocation, with_command_config(parsed, "admin.config"), parsed.get("bootstrap-server"),
       [&](Tool& tool) { return elect(tool, type == "unclean" ? ElectionType::kUnclean : ElectionType::kPreferred); },
-      print_uncaught);
+      print_caught);
 }
 
 constexpr const char* kNoElectionData = "Preferred replica election data is empty";
@@ -338,7 +338,7 @@ std::expected<std::set<TopicPartition>, ToolError> parse_election_file(const Use
   }
   if (file.error()) return std::unexpected(*file.error());
   if (const auto repeated = duplicates(partitions); !repeated.empty()) {
-    return std::unexpected(admin_operation(duplicated + join(repeated, ",")));
+    return std::unexpected(admin_operation(duplicated + "[" + join(repeated, ", ") + "]"));
   }
   return std::set<TopicPartition>(partitions.begin(), partitions.end());
 }
@@ -356,7 +356,7 @@ const Command kLeaderElectionCommand{
         "live in-sync replica. kz's controller then chooses the live replica with the most records; --dry-run shows "
         "which one, and what would be lost. Compatible with kafka-leader-election.sh.",
     .options = kLeaderElectionOptions,
-    .grammar = Grammar::kJoptUncaught,
+    .grammar = Grammar::kJoptCaught,
     .run = run_leader_election,
     .examples =
         "kz leader-election --election-type preferred --all-topic-partitions\n"

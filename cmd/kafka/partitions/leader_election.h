@@ -1,5 +1,5 @@
 // kz leader-election and its deprecated predecessor, kz preferred-replica-election.
-// Source: LeaderElectionCommand.scala @ 3.4.0, PreferredReplicaLeaderElectionCommand.scala @ 2.7.1.
+// Source: LeaderElectionCommand.java @ 3.9.1, PreferredReplicaLeaderElectionCommand.scala @ 2.7.1.
 #pragma once
 #include <expected>
 #include <set>

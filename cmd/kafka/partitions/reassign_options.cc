@@ -142,7 +142,8 @@ std::expected<admin::ReassignmentSpec, ToolError> read_reassignment_file(const P
 std::expected<admin::PlacementOptions, ToolError> read_generate_options(const Parsed& parsed) {
   KZ_TRY(auto brokers, java_ints(parsed.get("broker-list")));
   if (const auto repeated = duplicates(brokers); !repeated.empty()) {
-    return std::unexpected(admin_command_failed("Broker list contains duplicate entries: " + join(repeated, ",")));
+    return std::unexpected(
+        admin_command_failed("Broker list contains duplicate entries: [" + join(repeated, ", ") + "]"));
   }
   KZ_TRY(auto file, UserJson::read(parsed.get(kTopicsFile), admin_operation("The input string is not a valid JSON")));
   KZ_TRY(auto topics, parse_topics_file(file));

@@ -12,7 +12,7 @@
 namespace kz::cmd {
 namespace {
 
-constexpr const char* kTerse = "kafka.admin.ReassignPartitionsCommand$TerseReassignmentFailureException";
+constexpr const char* kTerse = "org.apache.kafka.tools.TerseException";
 constexpr const char* kLogDirsHint = "`kz log-dirs --describe` lists the log directories of each broker";
 
 int print_reassign_error(Output& out, const ToolError& e) {
@@ -27,11 +27,11 @@ int print_reassign_error(Output& out, const ToolError& e) {
 
 int reassign_value_error(const UsageError& e) { return print_value_error(e, print_reassign_error); }
 
-// Formats "move for: a" or "moves for: a,b", with `infix` before "for".
-std::string log_dir_moves_text(const std::vector<admin::PartitionReplica>& replicas, const std::string& infix = "") {
+std::string timed_out_moves_text(const std::vector<admin::PartitionReplica>& replicas) {
   std::vector<std::string> names;
   for (const admin::PartitionReplica& replica : replicas) names.push_back(replica.text());
-  return (replicas.size() == 1 ? "move" : "moves") + infix + " for: " + join(names, ",");
+  return fmt::format("Timed out before log directory move{} could be started for: {}", replicas.size() == 1 ? "" : "s",
+                     join(names, ","));
 }
 
 // The actions with --bootstrap-server. They send their requests in the same order as Apache's tool.
@@ -62,12 +62,17 @@ class ReassignActions {
     options.additional = options_.has("additional");
     options.allow_replication_factor_change = !options_.has("disallow-replication-factor-change");
     KZ_TRY(const auto plan, checked(session_.run(admin::plan_reassignment, std::move(options))));
-    const bool dry_run = options_.has("dry-run");
-    for (const auto& [tp, replicas] : plan.proposed) {  // in a real run, the controller reports unknown partitions
-      if (dry_run && !plan.current.contains(tp)) return std::unexpected(admin::AdminError::no_such_partition(tp));
+    std::vector<TopicPartition> missing;
+    for (const auto& [tp, replicas] : plan.proposed) {
+      if (!plan.current.contains(tp)) missing.push_back(tp);
     }
+    if (!missing.empty()) {
+      return std::unexpected(execution_exception(admin::AdminError::of(
+          kafka::ErrorCode::kUnknownTopicOrPartition, "Unable to find partition: " + join(missing, ", "))));
+    }
+
     put_current_assignment(out_, plan.current);
-    if (dry_run) KZ_RETURN_IF_ERROR(preview_log_dir_moves(plan.log_dirs));
+    if (options_.has("dry-run")) KZ_RETURN_IF_ERROR(preview_log_dir_moves(plan.log_dirs));
     if (const auto status = confirm_moves(tool_, plan.current, plan.proposed)) return *status;
     KZ_RETURN_IF_ERROR(set_throttles(plan));
     out_.flush();
@@ -204,8 +209,12 @@ class ReassignActions {
 
   Done move_log_dirs(const admin::LogDirTargets& targets) {
     const admin::LogDirMoves moves = session_.run(admin::move_log_dirs, {targets, options_.number("timeout")});
-    for (const auto& started : moves.started)
-      out_.line("Successfully started log directory " + log_dir_moves_text(started));
+    for (const auto& started : moves.started) {
+      for (const admin::PartitionReplica& replica : started) {
+        out_.line(fmt::format("Successfully started moving log directory to {} for replica {} with broker {} ",
+                              targets.at(replica), replica.partition.text(), replica.broker));
+      }
+    }
     if (moves.failure) {
       const auto& [replica, cause] = *moves.failure;
       const auto target = targets.find(replica);
@@ -215,8 +224,7 @@ class ReassignActions {
           caused_by(admin_command_failed("Failed to alter dir for " + replica.text(), advice), cause));
     }
     if (moves.timed_out.empty()) return {};
-    return std::unexpected(
-        terse_failure("Timed out before log directory " + log_dir_moves_text(moves.timed_out, " could be started")));
+    return std::unexpected(terse_failure(timed_out_moves_text(moves.timed_out)));
   }
 
   Tool& tool_;

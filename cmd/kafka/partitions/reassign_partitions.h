@@ -1,5 +1,5 @@
 // kz reassign-partitions: moves replicas between brokers and between log directories.
-// Source: ReassignPartitionsCommand.scala @ 3.4.0 and 2.7.1.
+// Source: ReassignPartitionsCommand.java @ 3.9.1 and 2.7.1.
 #pragma once
 #include <span>
 #include <string>

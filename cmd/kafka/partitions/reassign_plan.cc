@@ -69,7 +69,7 @@ std::expected<std::vector<std::string>, ToolError> parse_topics_file(const UserJ
   if (file.error()) return std::unexpected(*file.error());
   if (const auto repeated = duplicates(topics); !repeated.empty()) {
     return std::unexpected(
-        admin_command_failed("List of topics to reassign contains duplicate entries: " + join(repeated, ",")));
+        admin_command_failed("List of topics to reassign contains duplicate entries: [" + join(repeated, ", ") + "]"));
   }
   return topics;
 }

@@ -74,7 +74,7 @@ class ReplicaVerificationTool {
     if (!topics) return std::unexpected(execution_exception(topics.error()));
     KZ_TRY(state_, tool_.session.run(admin::start_replica_verification, {std::move(*topics), options_.number("time")}));
     if (state_.replicas.empty()) return report_no_topics();
-    if (classic()) print_line("verification process is started.");
+    if (classic()) print_line("verification process is started");
     // A broker that fails during a round delays the round by this timeout.
     tool_.session.set_timeout(
         static_cast<int32_t>(std::clamp<int64_t>(options_.number("max-wait-ms") + 10'000, 10'000, INT32_MAX)));
@@ -97,7 +97,7 @@ class ReplicaVerificationTool {
 
   std::expected<int, ToolError> report_no_topics() const {
     if (!classic()) return std::unexpected(illegal_argument("no topic matches --topics-include", kListTopicsHint));
-    log::Logger("kafka.tools.ReplicaVerificationTool$")
+    log::Logger("org.apache.kafka.tools.ReplicaVerificationTool")
         .error(
             "No topics found. [topics-include] if specified, is either filtering out all topics or there is no topic.");
     return 1;
@@ -157,7 +157,7 @@ int run_replica_verification(const Invocation& invocation, const Parsed& parsed)
   if (servers.empty()) return usage_and_die(invocation, OptionRules(parsed).require({"broker-list"}).problem());
   if (const auto valid = check_server_list(servers); !valid) return usage_and_die(invocation, valid.error().text());
   return run_tool(
-      invocation, parsed, servers, [](Tool& tool) { return ReplicaVerificationTool(tool).run(); }, print_uncaught);
+      invocation, parsed, servers, [](Tool& tool) { return ReplicaVerificationTool(tool).run(); }, print_caught);
 }
 
 }  // namespace
@@ -173,7 +173,7 @@ const Command kReplicaVerificationCommand{
         "--report-interval-ms. With --output, each report lists all partitions with the offset reached, the lag, and "
         "the differences found since the previous report. Compatible with kafka-replica-verification.sh.",
     .options = kReplicaVerificationOptions,
-    .grammar = Grammar::kJoptUncaught,
+    .grammar = Grammar::kJoptCaught,
     .run = run_replica_verification,
     .examples = "kz replica-verification --broker-list localhost:9092 --topics-include orders\n"};
 

@@ -1,5 +1,5 @@
 // kz replica-verification: continuously checks that all replicas of each partition hold the same records.
-// Source: ReplicaVerificationTool.scala @ 3.4.0.
+// Source: ReplicaVerificationTool.java @ 3.9.1.
 #pragma once
 #include "cmd/cli/command.h"
 

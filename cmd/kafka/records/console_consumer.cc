@@ -24,7 +24,7 @@ namespace kz::cmd {
 namespace {
 
 const log::Logger& logger() {
-  static const log::Logger l("kafka.tools.ConsoleConsumer$");
+  static const log::Logger l("org.apache.kafka.tools.consumer.ConsoleConsumer");
   return l;
 }
 
@@ -251,7 +251,8 @@ int run_consumer(const Invocation& invocation, const Parsed& parsed) {
     if (auto ok = file.load(path); !ok) return report(invocation, ok.error());
   }
   const auto formatter = create_formatter(parsed);
-  if (!formatter) return report(invocation, formatter.error());
+  if (!formatter && invocation.by_own_name()) return report(invocation, formatter.error());
+  if (!formatter) return usage_and_die(invocation, formatter.error().message, formatter.error().hint);
   if (const auto done = read_consume_plan(parsed, plan); !done) return usage_and_die(invocation, done.error().text());
   const Properties extra = key_values(parsed.all("consumer-property"));
   const auto group = explicit_group_id(parsed, file, extra);

@@ -9,6 +9,9 @@
 namespace kz::cmd {
 namespace {
 
+// A century, which is no limit in practice and does not overflow in nanoseconds.
+constexpr int64_t kTimeoutMaxMs = int64_t{100} * 365 * 24 * 3600 * 1000;
+
 constexpr Option kConsumerOptions[] = {
     kRequiredServerOption,
     {.name = "consumer-property",
@@ -74,8 +77,8 @@ constexpr Option kConsumerOptions[] = {
      .also = "formatter-property"},
     {.name = "skip-message-on-error", .help = "Skip records that cannot be formatted instead of exiting."},
     {.name = "timeout-ms",
-     .kind = ArgKind::kInt,
-     .metavar = "Integer: timeout_ms",
+     .kind = ArgKind::kLong,
+     .metavar = "Long: timeout_ms",
      .help = "Exit if no record arrives for this many milliseconds.",
      .unit = Unit::kMilliseconds},
     {.name = "topic", .kind = ArgKind::kString, .metavar = "String: topic", .help = "The topic to consume."},
@@ -124,7 +127,7 @@ Fallible<void> read_consume_plan(const Parsed& parsed, ConsumePlan& plan) {
   }
   if (parsed.get("bootstrap-server").empty()) return failure("Missing required argument \"[bootstrap-server]\"");
   if (parsed.has("max-messages")) plan.max_messages = parsed.number("max-messages");
-  if (parsed.has("timeout-ms")) plan.timeout_ms = parsed.number("timeout-ms");
+  if (parsed.has("timeout-ms")) plan.timeout_ms = std::min(parsed.number("timeout-ms"), kTimeoutMaxMs);
   plan.skip_on_error = parsed.has("skip-message-on-error");
   plan.systest = parsed.has("enable-systest-events");
   return {};

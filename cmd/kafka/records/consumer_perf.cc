@@ -69,8 +69,8 @@ constexpr Option kConsumerPerfOptions[] = {
     kOutputOption,
     {.name = "print-metrics", .help = "Print the client's metrics at the end of the test."},
     {.name = "reporting-interval",
-     .kind = ArgKind::kInt,
-     .metavar = "Integer: interval_ms",
+     .kind = ArgKind::kLong,
+     .metavar = "Long: interval_ms",
      .help = "Interval between the lines of --show-detailed-stats, in milliseconds.",
      .default_value = "5000",
      .unit = Unit::kMilliseconds},
@@ -117,11 +117,15 @@ std::expected<ClientConfig, ToolError> consumer_perf_properties(const Parsed& pa
   return config;
 }
 
+int report_caught(const Invocation& invocation, const ToolError& error) {
+  Output out;
+  return end_with_error(invocation, out, Format::kClassic, error, print_caught);
+}
+
 // Reads the test parameters from the options. For an invalid option, prints the error and returns the exit status.
 std::expected<ConsumerPerfPlan, int> consumer_perf_plan(const Invocation& invocation, const Parsed& parsed) {
   const auto illegal = [&](std::string message, std::string hint_text) {
-    return std::unexpected(throw_usage_error(
-        invocation, {std::move(message), "java.lang.IllegalArgumentException", std::move(hint_text)}));
+    return std::unexpected(report_caught(invocation, illegal_argument(std::move(message), std::move(hint_text))));
   };
   ConsumerPerfPlan plan;
   plan.format = format_of(parsed.get("output"));
@@ -188,13 +192,13 @@ int run_consumer_perf(const Invocation& invocation, const Parsed& parsed) {
     }
   }
   const auto config = consumer_perf_properties(parsed);
-  if (!config) return report(invocation, config.error());
+  if (!config) return report_caught(invocation, config.error());
   const auto plan = consumer_perf_plan(invocation, parsed);
   if (!plan) return plan.error();
   const bool classic = plan->format == Format::kClassic;
   if (!parsed.has("hide-header") && classic) print_header(out, *plan);
   auto setup = consumer_setup(*config);
-  if (!setup) return report(invocation, setup.error());
+  if (!setup) return report_caught(invocation, setup.error());
   const int64_t start = wall_ms();
   JoinTime join;
   RecordSource source(
@@ -248,7 +252,7 @@ const Command kConsumerPerfTestCommand{
     .options = kConsumerPerfOptions,
     .grammar = Grammar::kJoptUsage,
     .run = run_consumer_perf,
-    .value_error = report_value_error,
+    .value_error = [](const UsageError& e) { return print_value_error(e, print_caught); },
     .examples = "kz consumer-perf-test --topic load --messages 1000000\n"};
 
 }  // namespace kz::cmd

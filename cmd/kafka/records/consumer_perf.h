@@ -1,4 +1,4 @@
-// kz consumer-perf-test: measures consumer throughput. Source: ConsumerPerformance.scala @ 3.4.0.
+// kz consumer-perf-test: measures consumer throughput. Source: ConsumerPerformance.java @ 3.9.1.
 #pragma once
 #include "cmd/cli/command.h"
 

@@ -112,7 +112,7 @@ class TransactionLogFormatter final : public MessageFormatter {
   }
 };
 
-// The formatters of Kafka 4.0 and later (CoordinatorRecordMessageFormatter.java). They print one JSON object per
+// The formatters in org.apache.kafka.tools.consumer (ApiMessageFormatter.java @ 3.9.1). They print one JSON object per
 // record, with no separator between records.
 template <class Key, class Value>
 class JsonRecordFormatter final : public MessageFormatter {
@@ -122,7 +122,8 @@ class JsonRecordFormatter final : public MessageFormatter {
     if (!record.has_key) return {};
     const auto key = kafka::decode_versioned<Key>(Slice::copy_of(record.key), &version);
     if (!key) return {};  // a record type that this formatter skips
-    std::string text = fmt::format("{{\"key\":{{\"type\":{},\"data\":{}}},\"value\":", version, to_json(*key, version));
+    std::string text =
+        fmt::format("{{\"key\":{{\"version\":{},\"data\":{}}},\"value\":", version, to_json(*key, version));
     if (record.has_value) {
       const auto value = kafka::decode_versioned<Value>(Slice::copy_of(record.value), &version);
       text += fmt::format("{{\"version\":{},\"data\":{}}}", version, value ? to_json(*value, version) : "\"unknown\"");

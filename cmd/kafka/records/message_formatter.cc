@@ -328,7 +328,7 @@ std::expected<std::unique_ptr<MessageFormatter>, ToolError> make_formatter(
         "kz supports kafka.tools.DefaultMessageFormatter, LoggingMessageFormatter and NoOpMessageFormatter; for the "
         "internal topics, kafka.coordinator.group.GroupMetadataManager$OffsetsMessageFormatter, "
         "...$GroupMetadataMessageFormatter and kafka.coordinator.transaction."
-        "TransactionLog$TransactionLogMessageFormatter; and their Kafka 4.0 equivalents in "
+        "TransactionLog$TransactionLogMessageFormatter; and their equivalents in "
         "org.apache.kafka.tools.consumer");
   }
 

@@ -21,6 +21,15 @@ namespace {
 
 constexpr Option kVerifiableConsumerOptions[] = {
     {.name = "topic", .kind = ArgKind::kString, .metavar = "TOPIC", .help = "The topic to consume.", .required = true},
+    {.name = "group-protocol",
+     .kind = ArgKind::kString,
+     .metavar = "GROUP_PROTOCOL",
+     .help = "The group protocol. Only classic is supported; it works with all broker versions.",
+     .default_value = "classic"},
+    {.name = "group-remote-assignor",
+     .kind = ArgKind::kString,
+     .metavar = "GROUP_REMOTE_ASSIGNOR",
+     .help = "Ignored, because it only applies to the consumer group protocol (KIP-848)."},
     {.name = "group-id",
      .kind = ArgKind::kString,
      .metavar = "GROUP_ID",
@@ -60,22 +69,11 @@ constexpr Option kVerifiableConsumerOptions[] = {
      .also = "command-config"},
     kVerifiableServerOption,
     kVerifiableBrokerListOption,
-    // Options added in Kafka 4.
+    // Added in Kafka 4.
     {.name = "close-timeout",
      .kind = ArgKind::kInt,
      .metavar = "CLOSE-TIMEOUT-MS",
      .help = "Ignored. Closing only waits for the coordinator's response.",
-     .own = true},
-    {.name = "group-protocol",
-     .kind = ArgKind::kString,
-     .metavar = "GROUP-PROTOCOL",
-     .help = "The group protocol. Only classic is supported; it works with all broker versions.",
-     .default_value = "classic",
-     .own = true},
-    {.name = "group-remote-assignor",
-     .kind = ArgKind::kString,
-     .metavar = "GROUP-REMOTE-ASSIGNOR",
-     .help = "Ignored, because it only applies to the consumer group protocol (KIP-848).",
      .own = true},
 };
 

@@ -8,6 +8,7 @@
 #include "cmd/kafka/common/option_rules.h"
 #include "cmd/kafka/common/partition_filter.h"
 #include "cmd/kafka/common/tool.h"
+#include "cmd/kafka/common/value_errors.h"
 #include "cmd/process/logging.h"
 #include "core/admin/records.h"
 #include "core/text/number.h"
@@ -62,15 +63,17 @@ constexpr Option kGetOffsetsOptions[] = {
 };
 
 int print_get_offsets_error(Output& out, const ToolError& e) {
-  out.line("Error occurred: " + e.message);
-  return finish_output(out, 1);
+  ToolError shown = e;
+  if (e.code == ToolErrc::kInvalidArgument) shown.code = ToolErrc::kTerse;
+  out.flush();
+  std::fputs("Error occurred: ", stderr);
+  return print_caught(out, shown);
 }
 
 int get_offsets_usage_error(const UsageError& e) {
-  Output out;
-  const int status = print_get_offsets_error(out, {e.exception, e.message});
-  if (!e.hint.empty()) hint(e.hint);
-  return status;
+  return print_value_error(e, [](Output& out, const ToolError& error) {
+    return print_get_offsets_error(out, message_only_error(error.message));
+  });
 }
 
 struct NamedTime {
@@ -128,8 +131,8 @@ std::expected<int, ToolError> get_offsets(Tool& tool) {
     for (const admin::PartitionOffset& p : offsets) {
       if (p.error) {
         tool.out.flush();
-        std::fprintf(stderr, "Skip getting offsets for topic-partition %s:%d due to error: %s\n", topic.c_str(),
-                     p.partition, offset_failure_text(p, query.time).c_str());
+        std::fprintf(stderr, "Skip getting offsets for topic-partition %s-%d due to error: %s: %s\n", topic.c_str(),
+                     p.partition, java_class_name(*p.error).c_str(), offset_failure_text(p, query.time).c_str());
         ++failed;
       } else if (tool.format != Format::kClassic) {
         rows.add_object(admin::OffsetRow{topic, p});
@@ -164,9 +167,10 @@ std::expected<int64_t, ToolError> parse_offset_time(const std::string& text) {
     if (text == named.name) return named.time;
   }
   if (const auto value = parse_integer<int64_t>(text)) return *value;
-  return std::unexpected(illegal_argument(
-      "Malformed time argument " + text +
-      ", please use -1 or latest / -2 or earliest / -3 or max-timestamp, or a specified long format timestamp"));
+  return std::unexpected(
+      illegal_argument("Malformed time argument " + text +
+                       ". Please use -1 or latest / -2 or earliest / -3 or max-timestamp / -4 or earliest-local / -5 "
+                       "or latest-tiered, or a specified long format timestamp"));
 }
 
 const Command kGetOffsetsCommand{

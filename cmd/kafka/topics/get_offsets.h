@@ -1,4 +1,4 @@
-// kz get-offsets: looks up partition offsets by timestamp. Source: GetOffsetShell.scala @ 3.4.0 and 2.7.1.
+// kz get-offsets: looks up partition offsets by timestamp. Source: GetOffsetShell.java @ 3.9.1 and 2.7.1.
 #pragma once
 #include <cstdint>
 #include <expected>

@@ -30,14 +30,11 @@ constexpr Verb kTopicsVerbs[] = {
     {"delete", "TOPIC...", "Delete topics and their records.", nullptr, "--delete --topic"}};
 
 int print_error(Output& out, const ToolError& e) {
-  out.line("Error while executing topic command : " + e.message);
-  const int status = finish_output(out, 1);
-  log::Logger("kafka.admin.TopicCommand$").error("{}\n{}", e.to_string(), e.trace);
-  return status;
+  return print_failed_command("topic", "org.apache.kafka.tools.TopicCommand")(out, e);
 }
 
 int value_error(const UsageError& e) {
-  return is_client_option_error(e) ? report_value_error(e) : print_value_error(e, print_error);
+  return print_value_error(e, e.is_value_error() && !is_client_option_error(e) ? print_error : print_caught);
 }
 
 // The arguments of a verb are names and not patterns, so `delete a.b` does not also delete a-b.
@@ -235,7 +232,7 @@ const Command kTopicsCommand{
         "Manages topics through the brokers given by --bootstrap-server, or directly in ZooKeeper with --zookeeper, as "
         "Kafka 2.x did. The output matches Apache's kafka-topics.sh. Exits with status 1 on any error.",
     .options = topic_option_table(),
-    .grammar = Grammar::kJoptUncaught,
+    .grammar = Grammar::kJoptCaught,
     .run = run_topics,
     .value_error = value_error,
     .examples =

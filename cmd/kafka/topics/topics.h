@@ -1,4 +1,4 @@
-// kz topics: creates, lists, describes, alters and deletes topics. Source: TopicCommand.scala @ 3.4.0 and 2.7.1.
+// kz topics: creates, lists, describes, alters and deletes topics. Source: TopicCommand.java @ 3.9.1 and 2.7.1.
 #pragma once
 #include <map>
 #include <optional>
@@ -33,6 +33,7 @@ struct TopicOptions {
   bool if_not_exists = false;
   bool exclude_internal = false;
   bool rack_aware = true;
+  bool zookeeper = false;             // --zookeeper, whose output is that of Kafka 2.7
   bool overrides = false;             // --topics-with-overrides
   admin::PartitionProblems problems;  // --under-replicated-partitions and similar options
 };

@@ -1,4 +1,4 @@
-// The option table of kz topics and its validation. Source: TopicCommandOptions.checkArgs() @ 3.4.0.
+// The option table of kz topics and its validation. Source: TopicCommandOptions.checkArgs() @ 3.9.1.
 #include <algorithm>
 #include <sstream>
 
@@ -7,6 +7,7 @@
 #include "cmd/kafka/topics/topics.h"
 #include "core/base/failure.h"
 #include "core/config/config_table.h"
+#include "core/text/join.h"
 #include "core/text/number.h"
 #include "core/text/text.h"
 
@@ -53,7 +54,7 @@ constexpr Option kTopicsOptions[] = {
     {.name = "partition-size-limit-per-response",
      .kind = ArgKind::kInt,
      .metavar = "Integer: maximum partition size per response",
-     .help = "Ignored; accepted for compatibility with Kafka 4. All partitions are fetched in one request."},
+     .help = "Ignored. All partitions are fetched in one request."},
     {.name = "partitions",
      .kind = ArgKind::kInt,
      .metavar = "Integer: # of partitions",
@@ -128,8 +129,8 @@ std::expected<std::map<int32_t, std::vector<int32_t>>, ToolError> parse_assignme
     }
     const auto index = static_cast<int32_t>(out.size());
     if (!out.empty() && out[0].size() != brokers.size()) {
-      return std::unexpected(
-          admin_operation("Partition " + std::to_string(index) + " has different replication factor: " + part));
+      return std::unexpected(admin_operation("Partition " + std::to_string(index) +
+                                             " has different replication factor: [" + join(brokers, ", ") + "]"));
     }
     out[index] = std::move(brokers);
   }
@@ -204,7 +205,7 @@ Fallible<void> check_topic_usage(const Parsed& p, bool zookeeper) {
                             "unavailable-partitions", "topics-with-overrides"};
   for (const std::string_view report : reports) {
     only_with(report, {"describe"});
-    rules.exclude(report, reports);
+    rules.exclude(report, {"topics-with-overrides"});
     if (report.ends_with("min-isr-partitions")) rules.exclude(report, {"zookeeper"});
   }
   only_with("output", {"list", "describe"});
@@ -250,6 +251,7 @@ std::expected<TopicOptions, ToolError> read_topic_options(const Parsed& p, Outpu
   o.if_not_exists = p.has("if-not-exists");
   o.exclude_internal = p.has("exclude-internal");
   o.rack_aware = !p.has("disable-rack-aware");
+  o.zookeeper = p.has("zookeeper");
   o.problems.under_replicated = p.has("under-replicated-partitions");
   o.problems.unavailable = p.has("unavailable-partitions");
   o.problems.under_min_isr = p.has("under-min-isr-partitions");

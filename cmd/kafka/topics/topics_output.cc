@@ -1,4 +1,4 @@
-// The output of kz topics. Source: TopicCommand.scala @ 3.4.0.
+// The output of kz topics. Source: TopicCommand.java @ 3.9.1.
 #include "cmd/kafka/topics/topics.h"
 
 #include "core/text/join.h"
@@ -47,6 +47,8 @@ void describe(Output& out, const admin::TopicDescription& topic, const TopicOpti
       out.put("\tAdding Replicas: " + join(found->second.adding, ",") +
               "\tRemoving Replicas: " + join(found->second.removing, ","));
     }
+    // Metadata responses have no eligible leader replicas (KIP-966), which only KRaft clusters use.
+    if (!options.zookeeper) out.put("\tElr: N/A\tLastKnownElr: N/A");
     out.line(marked);
   }
 }

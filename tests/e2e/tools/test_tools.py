@@ -71,7 +71,8 @@ def test_partition_and_offset(dev, topic):
     assert p.stdout == "b\nc\n"
     p = dev.tool("console-consumer", "--topic", topic, "--partition", 0, "--timeout-ms", 500, check=0)
     assert p.stdout == ""
-    assert "ERROR Error processing message, terminating consumer process:  (kafka.tools.ConsoleConsumer$)" in p.stderr
+    logger = "org.apache.kafka.tools.consumer.ConsoleConsumer"
+    assert f"ERROR Error processing message, terminating consumer process:  ({logger})" in p.stderr
     assert p.stderr.splitlines()[-2:] == [
         "org.apache.kafka.common.errors.TimeoutException",
         "Processed a total of 0 messages",

@@ -43,10 +43,9 @@ TEST_CASE("names and defaults keep their order") {
 
 TEST_CASE("configs: invalid options are rejected") {
   CHECK(config_error_of({"--describe"}) == "At least one entity type must be specified");
-  CHECK(
-      config_error_of({"--describe", "--entity-type", "x"}) ==
-      "Invalid entity type x, the entity type must be one of topics, clients, users, brokers, ips, broker-loggers with "
-      "the --bootstrap-server argument");
+  CHECK(config_error_of({"--describe", "--entity-type", "x"}) ==
+        "Invalid entity type x, the entity type must be one of topics, clients, users, brokers, ips, broker-loggers, "
+        "client-metrics with a --bootstrap-server or --bootstrap-controller argument");
   CHECK(config_error_of({"--alter", "--topic", "t"}).starts_with("At least one of --add-config"));
   CHECK(config_error_of({"--alter", "--entity-type", "topics", "--add-config", "a=b"}) ==
         "an entity name must be specified with --alter of topics");

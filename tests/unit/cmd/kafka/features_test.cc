@@ -81,7 +81,7 @@ TEST_CASE("feature options are parsed into updates") {
         "Can't parse feature=level string a=x: unable to parse x as a short.");
   CHECK(updates("upgrade", {{"feature", {"a=1", "a=2"}}}) == "Feature a was specified more than once.");
   CHECK(updates("upgrade", {{"metadata", {"1.0"}}})
-            .starts_with("Unsupported metadata version 1.0. Supported metadata versions are 3.3-IV0, "));
+            .starts_with("Unsupported metadata.version 1.0. Supported metadata.version are 3.3-IV0, "));
 }
 
 }  // namespace

@@ -19,11 +19,12 @@ TEST_CASE("log directories are printed as one JSON line, as in Apache's tool") {
   bad.error = kafka::ErrorCode::kKafkaStorageError;
   brokers[2];
   CHECK(printed([&](Output& out) { print_log_dirs_json(out, brokers, {"orders"}); }) ==
-        "{\"version\":1,\"brokers\":[{\"broker\":1,\"logDirs\":[{\"logDir\":\"/data/\\\"a\\\"\",\"error\":null,"
+        "{\"brokers\":[{\"broker\":1,\"logDirs\":[{"
         "\"partitions\":[{\"partition\":\"orders-0\",\"size\":100,\"offsetLag\":0,\"isFuture\":false},"
-        "{\"partition\":\"orders-1\",\"size\":7,\"offsetLag\":3,\"isFuture\":true}]},"
-        "{\"logDir\":\"/gone\",\"error\":\"org.apache.kafka.common.errors.KafkaStorageException\",\"partitions\":[]}]},"
-        "{\"broker\":2,\"logDirs\":[]}]}\n");
+        "{\"partition\":\"orders-1\",\"size\":7,\"offsetLag\":3,\"isFuture\":true}],"
+        "\"error\":null,\"logDir\":\"/data/\\\"a\\\"\"},"
+        "{\"partitions\":[],\"error\":\"org.apache.kafka.common.errors.KafkaStorageException\",\"logDir\":\"/gone\"}]},"
+        "{\"broker\":2,\"logDirs\":[]}],\"version\":1}\n");
 }
 
 }  // namespace

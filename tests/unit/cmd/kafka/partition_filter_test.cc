@@ -51,7 +51,7 @@ TEST_CASE("--time accepts keywords and timestamps") {
   CHECK(*parse_offset_time("earliest") == -2);
   CHECK(*parse_offset_time("max-timestamp") == -3);
   CHECK(*parse_offset_time("1675764672345") == 1675764672345);
-  CHECK(parse_offset_time("now").error().message.starts_with("Malformed time argument now, please use -1 or latest"));
+  CHECK(parse_offset_time("now").error().message.starts_with("Malformed time argument now. Please use -1 or latest"));
 }
 
 }  // namespace

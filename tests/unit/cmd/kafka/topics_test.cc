@@ -31,6 +31,8 @@ TEST_CASE("topics: invalid option combinations are rejected") {
   CHECK(failure_text(check_topic_usage(given({{"create", {}}, {"topic", {"t"}}}), true)) ==
         "Missing required argument \"[partitions]\"");
   CHECK(check_topic_usage(given({{"create", {}}, {"topic", {"t"}}}), false));
+  CHECK(check_topic_usage(
+      given({{"describe", {}}, {"under-replicated-partitions", {}}, {"unavailable-partitions", {}}}), false));
   CHECK(failure_text(check_topic_usage(given({{"describe", {}}, {"if-exists", {}}}), false)) ==
         "--topic or --topic-id is required to describe a topic");
 }
@@ -48,7 +50,7 @@ TEST_CASE("values: assignments and configurations") {
     REQUIRE_FALSE(too_large);
     CHECK(too_large.error().to_string() == "java.lang.NumberFormatException: For input string: \"4294967296\"");
     CHECK(read_topic_options(given({{"replica-assignment", {"0:1,2"}}}), out).error().exception ==
-          "kafka.admin.AdminOperationException");
+          "org.apache.kafka.server.common.AdminOperationException");
     CHECK(read_topic_options(given({{"config", {"x"}}}), out).error().message ==
           "requirement failed: Invalid topic config: all configs to be added must be in the format \"key=val\".");
     CHECK(read_topic_options(given({{"config", {"foo.bar=1"}}}), out).error().message ==
@@ -90,8 +92,9 @@ TEST_CASE("--describe output matches Kafka's byte for byte") {
   t.min_isr = 1;
   TopicOptions o;
   const auto text = [&] { return printed([&](Output& out) { describe(out, t, o, {0, 1}); }); };
-  const std::string p0 = "\tTopic: foo\tPartition: 0\tLeader: 0\tReplicas: 0,1\tIsr: 0\n";
-  const std::string p1 = "\tTopic: foo\tPartition: 1\tLeader: none\tReplicas: 0,1\tIsr: \n";
+  const std::string p0 = "\tTopic: foo\tPartition: 0\tLeader: 0\tReplicas: 0,1\tIsr: 0\tElr: N/A\tLastKnownElr: N/A\n";
+  const std::string p1 =
+      "\tTopic: foo\tPartition: 1\tLeader: none\tReplicas: 0,1\tIsr: \tElr: N/A\tLastKnownElr: N/A\n";
   CHECK(text() ==
         "Topic: foo\tPartitionCount: 2\tReplicationFactor: 2\tConfigs: "
         "segment.bytes=1073741824,cleanup.policy=compact\n" +
@@ -116,7 +119,8 @@ TEST_CASE("--describe output matches Kafka's byte for byte") {
   t.partitions[0].replicas = {0, 1, 3};
   t.reassignments[0] = admin::Reassignment{{0, 1, 3}, {3}, {1}};
   CHECK(text().find("ReplicationFactor: 2\t") != std::string::npos);
-  CHECK(text().find("\tIsr: 0\tAdding Replicas: 3\tRemoving Replicas: 1\n") != std::string::npos);
+  CHECK(text().find("\tIsr: 0\tAdding Replicas: 3\tRemoving Replicas: 1\tElr: ") != std::string::npos);
+  o.zookeeper = true;
   t.marked_for_deletion = true;
   CHECK(text().find("\tIsr: \tMarkedForDeletion: true\n") != std::string::npos);
 }

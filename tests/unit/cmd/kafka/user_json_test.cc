@@ -43,12 +43,12 @@ TEST_CASE("a JSON type mismatch is reported with its position") {
   };
   const ToolError e = json_error(text, numbers);
   CHECK(e.exception == "com.fasterxml.jackson.databind.JsonMappingException");
-  CHECK(e.message == "Expected `Int` value, received \"one\"");
+  CHECK(e.message == "Expected `Integer` value, received \"one\"");
   CHECK(e.hint == "see f.json:3:9");
   CHECK(json_error("{\"list\": [{}]}", numbers).message == "No such field exists: `n`");
   CHECK(json_error("{\"list\": 1}", numbers).message == "Expected JSON array, received 1");
   CHECK(json_error("{\"list\": [{\"n\": 3000000000}]}", numbers).message ==
-        "Expected `Int` value, received 3000000000");
+        "Expected `Integer` value, received 3000000000");
   CHECK(json_error("[]", numbers).message == "Expected JSON object, received []");
 }
 
