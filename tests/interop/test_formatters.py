@@ -44,19 +44,33 @@ def of_groups(text):
     )
 
 
-@pytest.mark.parametrize("release", ["3.4.0", "2.7.1"])
+@pytest.mark.parametrize("formatter", ["OffsetsMessageFormatter", "GroupMetadataMessageFormatter"])
+def test_json_formatters_print_like_apache(dev, groups, java, classes, formatter):
+    partition = 17  # of the group "many"
+    end = dev.tool("get-offsets", "--topic-partitions", f"__consumer_offsets:{partition}", check=0).stdout
+    args = [
+        classes(kzlib.KAFKA_RELEASE, "console-consumer"), "--bootstrap-server", dev.bootstrap,
+        "--topic", "__consumer_offsets", "--partition", partition, "--from-beginning",
+        "--max-messages", int(end.split(":")[-1]), "--formatter", "org.apache.kafka.tools.consumer." + formatter,
+    ]  # fmt: skip
+    theirs = java(kzlib.KAFKA_RELEASE).run(*args).stdout
+    assert '"group":"many"' in theirs
+    assert kzlib.run(dev.kz, *args, check=0).stdout == theirs
+
+
+@pytest.mark.parametrize("release", [kzlib.KAFKA_RELEASE, "2.7.1"])
 @pytest.mark.parametrize("formatter", [OFFSETS, GROUPS])
-def test_internal_topics_are_formatted_like_apache(dev, groups, release, formatter):
+def test_internal_topics_are_formatted_like_apache(dev, groups, classes, release, formatter):
     args = [
         "--bootstrap-server", dev.bootstrap, "--topic", "__consumer_offsets", "--from-beginning",
         "--formatter", formatter, "--consumer-property", "exclude.internal.topics=false", "--timeout-ms",
     ]  # fmt: skip
-    theirs = kzlib.java_tool(release, "kafka.tools.ConsoleConsumer", *args, 15000)
+    theirs = kzlib.java_tool(release, classes(release, "console-consumer"), *args, 15000)
     mine = kzlib.read_with_retries(
         lambda ms: of_groups(kzlib.run(dev.kz, "console-consumer", *args, ms).stdout),
         lambda found: len(found) >= len(of_groups(theirs.stdout)),
     )
-    if release == "2.7.1":  # 2.7.1 prints a missing instance id as Some(null) and an extra comma; kz follows 3.4.0
+    if release == "2.7.1":  # 2.7.1 prints a missing instance id as Some(null) and an extra comma; kz follows 3.9.1
         theirs.stdout = theirs.stdout.replace("groupInstanceId=Some(null)", "groupInstanceId=None").replace(
             "List(range), )", "List(range))"
         )

@@ -373,7 +373,7 @@ def tool(kz, files, kind, java, classes, tmp_path):
             )
         )
         args = ["--bootstrap-server", server, "--command-config", config, *args]
-        return kzlib.run(kz, name, *args) if kind == "kz" else java("3.4.0").run(classes[name], *args)
+        return kzlib.run(kz, name, *args) if kind == "kz" else java("3.4.0").run(classes("3.4.0", name), *args)
 
     return run
 

@@ -238,8 +238,19 @@ def test_common_admin_tasks(kz, clusters, release, tmp_path):
     tool("topics", "--delete", "--topic", "orders")
 
 
-# `features` and `metadata-quorum` also exist in 3.4, and kz keeps that layout. For them, only the fields common to both
-# are compared.
+def test_quorum_output_matches_kafka_3_9_tools(kz, clusters, java, classes):
+    cluster = clusters[kzlib.KAFKA_RELEASE].wait_ready()
+    for line in "metadata-quorum describe --status", "metadata-quorum describe --replication", "features describe":
+        tool, *args = line.split()
+        words = [classes(kzlib.KAFKA_RELEASE, tool), "--bootstrap-server", cluster.bootstrap, *args]
+        theirs, ours = (
+            re.sub(r"(?<=\s)\d+ *(?=[\t\n])", "n", p.stdout)  # offsets and times advance
+            for p in (java(kzlib.KAFKA_RELEASE).run(*words), kzlib.run(kz, *words, check=0))
+        )
+        assert ours == theirs
+
+
+# kz prints `features` and `metadata-quorum` as 3.9 does. For them, only the fields common to both are compared.
 KAFKA_4_TOOLS = {
     "GroupsCommand": ["--list", "--list --consumer", "--list --group-type share"],
     "ClientMetricsCommand": ["--list", "--describe --name compared", "--describe --name nope"],

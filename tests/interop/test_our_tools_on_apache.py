@@ -27,14 +27,8 @@ def ours(kz, apache, tool, *args, **kw):
 
 
 def theirs(apache, *args, **kw):
-    return kzlib.java_tool(
-        apache.brokers[0].implementation,
-        "kafka.admin.TopicCommand",
-        "--bootstrap-server",
-        apache.bootstrap,
-        *args,
-        **kw,
-    )
+    main = "org.apache.kafka.tools.TopicCommand"
+    return kzlib.java_tool(kzlib.KAFKA_RELEASE, main, "--bootstrap-server", apache.bootstrap, *args, **kw)
 
 
 def test_topics_outputs_equal(kz, apache, topic):
@@ -62,7 +56,7 @@ def test_topics_outputs_equal(kz, apache, topic):
         ["--delete", "--topic", "no-such-topic"],
     ):
         a, b = ours(kz, apache, "kafka-topics.sh", *args), theirs(apache, *args)
-        assert a.stdout == b.stdout, args
+        assert a.stdout == b.stdout.replace("Optional[no-such-topic]", "no-such-topic"), args
         assert a.returncode == b.returncode == 1, args
     ours(kz, apache, "topics", "--alter", "--topic", topic, "--partitions", 5, check=0)
     assert "PartitionCount: 5" in theirs(apache, "--describe", "--topic", topic).stdout

@@ -36,7 +36,7 @@ def access(c, path):
 
 
 def test_acls_match_apache(kz, jaas, zookeeper, tmp_path):
-    sides = [Side(word, tmp_path / word, ToolTarget(None, zookeeper, "3.4.0")) for word in ("theirs", "ours--")]
+    sides = [Side(word, tmp_path / word, ToolTarget(None, zookeeper)) for word in ("theirs", "ours--")]
     c = zklib.client(zookeeper, sasl_options={"mechanism": "DIGEST-MD5", "username": "bob", "password": "bobsecret"})
     try:
         for side in sides:
@@ -49,7 +49,9 @@ def test_acls_match_apache(kz, jaas, zookeeper, tmp_path):
             for side in sides:
                 args_here = ["--zookeeper.connect", f"{zookeeper}/{side.word}", *args]
                 if side is sides[0]:
-                    p = kzlib.java_tool("3.4.0", "kafka.admin.ZkSecurityMigrator", *args_here, jvm=[jaas[login]])
+                    p = kzlib.java_tool(
+                        kzlib.KAFKA_RELEASE, "kafka.admin.ZkSecurityMigrator", *args_here, jvm=[jaas[login]]
+                    )
                 else:
                     p = kzlib.run(kz, "zookeeper-security-migration.sh", *args_here, env={"KAFKA_OPTS": jaas[login]})
                 left = {path.removeprefix("/" + side.word): acl for path, acl in access(c, "/" + side.word).items()}

@@ -11,8 +11,9 @@ action:
   ? TEXT <- TOOL ..  wait until the output of kz's tool contains TEXT
   & TOOL ARGS        run kz's tool in the background until the end of the table
   + FILE LINE...     write a file with one line for each word
-  release 2.7.1      use the Apache tools of this release instead of 3.4.0; `broker` is the release that the broker
-                     implements
+  = REGEX -> TEXT    until the end of the table, replace REGEX in both outputs; for a difference that
+                     docs/reference/differences.md lists
+  release 2.7.1      use the Apache tools of this release; `release` alone returns to 3.9.1, which kz reports
 
 $B is the broker, $Z is ZooKeeper and $T is a temporary directory. $X is different for the two tools, so that each has
 its own topics and groups (`--topic t-$X`). Before the comparison, $X, ids, local addresses and times are masked. Stack
@@ -30,23 +31,24 @@ import kzlib
 from kzlib.tools import printed
 
 HERE = pathlib.Path(__file__).parent / "tools"
+WITHOUT_OPTIONS = ["e2e-latency", "kafka-server-start"]
 
 
 class ToolTarget:
-    def __init__(self, bootstrap, zookeeper, release):
-        self.bootstrap, self.zookeeper, self.release = bootstrap, zookeeper, release
+    def __init__(self, bootstrap, zookeeper):
+        self.bootstrap, self.zookeeper = bootstrap, zookeeper
 
 
 @pytest.fixture(scope="module", params=["apache", "kz"])
 def broker(request, tmp_path_factory):
     if request.param == "kz":
         dev = request.getfixturevalue("dev")
-        yield ToolTarget(dev.bootstrap, dev.zookeeper, "3.9.1")
+        yield ToolTarget(dev.bootstrap, dev.zookeeper)
         return
     directory = tmp_path_factory.mktemp("apache")
     zk = kzlib.ApacheZooKeeper(directory).wait_ready()
-    server = kzlib.ApacheBroker("3.4.0", directory, zk.address).wait_ready()
-    yield ToolTarget(server.bootstrap, zk.address, "3.4.0")
+    server = kzlib.ApacheBroker(kzlib.KAFKA_RELEASE, directory, zk.address).wait_ready()
+    yield ToolTarget(server.bootstrap, zk.address)
     server.kill()
     zk.kill()
 
@@ -56,6 +58,7 @@ class Side:
 
     def __init__(self, word, directory, broker):
         self.word, self.directory = word, directory
+        self.replacements = []
         directory.mkdir()
         self.values = {"$B": broker.bootstrap, "$Z": broker.zookeeper, "$T": str(directory), "$X": word}
 
@@ -63,7 +66,11 @@ class Side:
         return printed.words(line, self.values)
 
     def lines(self, text):
-        return printed.lines(text.replace(str(self.directory), "$T").replace(self.word, "X" * len(self.word)))
+        lines = printed.lines(text.replace(str(self.directory), "$T").replace(self.word, "X" * len(self.word)))
+        text = "".join(line + "\n" for line in lines)
+        for pattern, replacement in self.replacements:
+            text = re.sub(pattern, replacement, text, flags=re.M)
+        return text.splitlines()
 
 
 def run_until(text, argv, directory):
@@ -106,11 +113,51 @@ def wait_for_leaders(kz, create):
     kzlib.wait_for(f"leaders: {describe}", led)
 
 
+def apache_options(java, main, *sub_command):
+    """Yields (subcommand, option) for each option in the --help of an Apache tool and of its subcommands."""
+    p = java.run(main, *sub_command, "--help")
+    text = p.stdout + p.stderr
+    if "\noptional arguments:" not in text:  # joptsimple: the options are in the first column
+        yield from (((), option) for option in re.findall(r"^(?:\* )?(--\w[\w.-]*)", text, re.M))
+        return
+
+    for line in re.findall(r"^  -\S.*?(?=  |$)", text, re.M):
+        yield from ((sub_command, option) for option in re.findall(r"(?:^  |, )(--?\w[\w.-]*)", line))
+    if not sub_command:
+        for name in re.findall(r"^    (\w[\w-]*)(?:  |$)", text, re.M):
+            yield from apache_options(java, main, name)
+
+
+def knows_option(kz, main, sub_command, option):
+    """Passes the option before one that does not exist, so that nothing runs. The error must not be about the first."""
+    p = kzlib.run(kz, main, *sub_command, option, "--no-such-option", "--no-such-option")  # one may become its value
+    error = "".join(p.stderr.split())  # argparse4j wraps lines
+    rejections = f"{option.lstrip('-')}isnotarecognized", f"unrecognizedarguments:'{option}'", "invalidchoice"
+    return not any(text in error for text in rejections)
+
+
+def test_options_of_apache_are_known(kz, java, classes):
+    names = kzlib.run(kz, "help", "--names", check=0).stdout.splitlines()
+    scripts = [line.split()[0] for line in names if re.search(r" (kafka|zookeeper-security)-\S+\.sh\b", line)]
+    tools = [tool for tool in scripts if tool not in WITHOUT_OPTIONS and classes(kzlib.KAFKA_RELEASE, tool)]
+    assert len(tools) >= 27, tools
+
+    unknown = []
+    for tool in tools:
+        main = classes(kzlib.KAFKA_RELEASE, tool)
+        options = set(apache_options(java(kzlib.KAFKA_RELEASE), main))
+        assert len(options) > 2 and not knows_option(kz, main, (), "--of-no-release"), tool
+        for sub_command, option in sorted(options):
+            if option not in ("-h", "--help", "--version") and not knows_option(kz, main, sub_command, option):
+                unknown.append(" ".join([tool, *sub_command, option]))
+    assert not unknown
+
+
 @pytest.mark.parametrize("path", sorted(HERE.glob("*.txt")), ids=lambda p: p.stem)
 def test_same_as_apache(kz, broker, java, classes, path, tmp_path):
     stamp = f"{time.time_ns() // 1000 % 10**9:09}"
     sides = [Side("a" + stamp, tmp_path / "a", broker), Side("k" + stamp, tmp_path / "k", broker)]
-    release = "3.4.0"
+    release = kzlib.KAFKA_RELEASE
     running = []
     wrong = []
     try:
@@ -121,7 +168,7 @@ def test_same_as_apache(kz, broker, java, classes, path, tmp_path):
                 results = []
                 for side in sides:
                     tool, *args = side.words(command)
-                    main = classes[tool]
+                    main = classes(release, tool)
                     if kind == "|":
                         p = run_until(
                             text,
@@ -167,8 +214,11 @@ def test_same_as_apache(kz, broker, java, classes, path, tmp_path):
                 for side in sides:
                     name, *lines = side.words(rest)
                     pathlib.Path(name).write_text("".join(l + "\n" for l in lines))
+            elif kind == "=":
+                for side in sides:
+                    side.replacements.append(re.fullmatch("(.*) -> ?(.*)", rest).groups())
             elif kind == "release":
-                release = broker.release if rest == "broker" else rest
+                release = rest or kzlib.KAFKA_RELEASE
             else:
                 assert kind in ("#", ""), f"{path.name}:{number}: {line}"
     finally:

@@ -11,7 +11,7 @@ action:
   + FILE LINE...     write a file with one line for each word
   stop N, kill N     stop broker N with a controlled shutdown, or with SIGKILL
   start N LINE...    restart broker N, with these lines in its server.properties until the end of the table
-  release 2.7.1      use the Apache tools of this release instead of 3.4.0
+  release 2.7.1      use the Apache tools of this release instead of 3.9.1
 
 $B is broker 0, $Z is ZooKeeper, $T is a temporary directory and $D contains the brokers' log directories."""
 
@@ -117,7 +117,7 @@ class ClusterSide:
 def clusters(kz, tmp_path_factory):
     created = []
     try:
-        for name, implementation in (("Apache", "3.4.0"), ("kz", "kz")):
+        for name, implementation in (("Apache", kzlib.KAFKA_RELEASE), ("kz", "kz")):
             created.append(
                 (
                     name,
@@ -146,12 +146,12 @@ def sides(clusters, tmp_path):
 
 @pytest.mark.parametrize("path", sorted(HERE.glob("*.txt")), ids=lambda p: p.stem)
 def test_same_as_on_apache(kz, sides, java, classes, path):
-    release = "3.4.0"
+    release = kzlib.KAFKA_RELEASE
     wrong = []
 
     def run_tool(side, command, in_order):
         tool, *args = side.words(command)
-        p = java(release).run(classes[tool], *args)
+        p = java(release).run(classes(release, tool), *args)
         return [
             p.returncode,
             *(lines if in_order else sorted(lines) for lines in (side.lines(p.stdout), side.lines(p.stderr))),
