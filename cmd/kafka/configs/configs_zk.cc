@@ -2,6 +2,7 @@
 // 2.7.1. The latter could also change topics, clients and quotas this way.
 #include <algorithm>
 
+#include "cmd/environment/system_properties.h"
 #include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/scram_salt.h"
 #include "cmd/kafka/common/topic_config.h"
@@ -15,6 +16,7 @@
 #include "core/kafka/znode/paths.h"
 #include "core/sasl/scram.h"
 #include "core/text/join.h"
+#include "core/text/text.h"
 
 namespace kz::cmd {
 namespace {
@@ -217,6 +219,13 @@ class ZkConfigs {
   CommandContext& context_;
 };
 
+// Whether the tool presents a certificate to ZooKeeper. Znodes::open() reports invalid settings.
+bool has_client_certificate(ZkProperties tls) {
+  if (auto system = load_system_properties(Launcher::kKafkaTool)) tls.merge(*system);
+  return equals_ignore_case(trim(tls["zookeeper.client.secure"]), "true") &&
+         !tls["zookeeper.ssl.keyStore.location"].empty();
+}
+
 }  // namespace
 
 std::expected<int, ToolError> configs_in_zookeeper(CommandContext& context, const ConfigRequest& request) {
@@ -227,7 +236,9 @@ std::expected<int, ToolError> configs_in_zookeeper(CommandContext& context, cons
       return std::unexpected(illegal_argument(added.error().text()));
     }
   }
-  KZ_TRY(auto znodes, open_cluster_znodes(parsed.get("zookeeper"), std::move(tls)));
+  // A certificate protects new znodes as a SASL login does, because they may hold credentials.
+  const auto secure = has_client_certificate(tls) ? std::optional(true) : std::nullopt;
+  KZ_TRY(auto znodes, open_cluster_znodes(parsed.get("zookeeper"), std::move(tls), secure));
   ZkConfigs configs(*znodes, request, context);
   KZ_RETURN_IF_ERROR(parsed.has("alter") ? configs.alter(parsed.has("dry-run")) : configs.describe());
   return 0;

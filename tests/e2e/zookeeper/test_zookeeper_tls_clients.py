@@ -59,6 +59,23 @@ def client_flags(ca, kind="jks", **more):
     )
 
 
+@pytest.mark.parametrize("source", ["file", "flags"])
+def test_a_credential_that_is_stored_with_a_certificate_is_protected(kz, ca, ours, source, tmp_path):
+    settings = tmp_path / "client.properties"
+    settings.write_text(
+        f"zookeeper.ssl.client.enable=true\nzookeeper.ssl.keystore.location={ca.store('client', 'p12')}\n"
+        f"zookeeper.ssl.keystore.password={certs.STORE_PASSWORD}\nzookeeper.ssl.truststore.location={ca.pem}\n"
+    )
+    run(
+        kz, "kafka-configs.sh", "--zookeeper", f"localhost:{ours.secure}", "--alter", "--user", source,
+        "--add-config", "SCRAM-SHA-256=[password=secret]", *(["--zk-tls-config-file", settings] * (source == "file")),
+        env={"KAFKA_OPTS": client_flags(ca) if source == "flags" else ""}, check=0,
+    )  # fmt: skip
+    get = "get", f"/config/users/{source}"
+    run(kz, "zk-cli", "-server", f"localhost:{ours.secure}", *get, env={"CLIENT_JVMFLAGS": client_flags(ca)}, check=0)
+    assert "Insufficient permission" in run(kz, "zk-cli", "-server", ours.address, *get, check=1).stderr
+
+
 @pytest.mark.parametrize("which", ["ours", pytest.param("apache", marks=pytest.mark.jvm)])
 def test_zk_cli_over_tls(kz, ca, which, request, tmp_path):
     server = request.getfixturevalue(which)
