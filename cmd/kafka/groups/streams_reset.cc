@@ -112,6 +112,18 @@ bool named_as_internal(const std::string& topic) {
   return kJoin.matches(topic);
 }
 
+// The application loses its state, so no input partition may keep its old offset by accident.
+Done check_listed_inputs(const admin::GroupOffsets& listed, const std::vector<TopicPartition>& inputs) {
+  std::set<TopicPartition> missing(inputs.begin(), inputs.end());
+  for (const auto& [tp, offset] : listed) {
+    if (missing.erase(tp) == 0)
+      return std::unexpected(
+          illegal_argument("The reset plan lists " + tp.text() + ", which is not in an input topic"));
+  }
+  if (missing.empty()) return {};
+  return std::unexpected(illegal_argument("The reset plan has no offset for " + missing.begin()->text()));
+}
+
 class StreamsReset {
  public:
   explicit StreamsReset(Tool& tool)
@@ -214,7 +226,7 @@ class StreamsReset {
     admin::GroupOffsets all;
     if (!inputs.empty()) {
       out_.line("Following input topics offsets will be reset to (for consumer group " + group_ + ")");
-      KZ_TRY(auto target, input_target());
+      KZ_TRY(auto target, input_target(inputs));
       KZ_TRY(auto offsets, resolve(inputs, std::move(target)));
       for (const auto& [tp, offset] : offsets) {
         out_.line(fmt::format("Topic: {} Partition: {} Offset: {}", tp.topic, tp.partition, offset));
@@ -230,7 +242,7 @@ class StreamsReset {
     return all;
   }
 
-  std::expected<admin::ResetTarget, ToolError> input_target() const {
+  std::expected<admin::ResetTarget, ToolError> input_target(const std::vector<TopicPartition>& inputs) const {
     using Kind = admin::ResetTarget::Kind;
     if (options_.has("to-latest")) return admin::ResetTarget{Kind::kLatest};
     if (options_.has("to-offset")) return admin::ResetTarget{Kind::kOffset, options_.number("to-offset")};
@@ -242,6 +254,7 @@ class StreamsReset {
     if (!options_.has("from-file")) return admin::ResetTarget{Kind::kEarliest};
     KZ_TRY(const auto text, read_user_file(options_.get("from-file")));
     KZ_TRY(auto listed, read_reset_plan(text, group_));
+    KZ_RETURN_IF_ERROR(check_listed_inputs(listed[group_], inputs));
     return admin::ResetTarget{Kind::kListed, 0, std::move(listed)};
   }
 

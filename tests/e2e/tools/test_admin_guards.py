@@ -1,0 +1,41 @@
+"""The admin tools with incomplete plans, and with brokers that cannot answer yet."""
+
+import concurrent.futures
+import contextlib
+import json
+
+import confluent_kafka
+import pytest
+
+import kzlib
+from kzlib.kafka.cluster import Cluster
+from kzlib.tools.faulty_dev import FaultyDev
+from kzlib.zookeeper import zklib
+
+
+@pytest.fixture(scope="module")
+def faulty(kz, tmp_path_factory):
+    with FaultyDev(kz, tmp_path_factory.mktemp("faulty"), "--topic", "t:1") as cluster:
+        yield cluster
+
+
+@pytest.mark.parametrize(
+    "plan, error",
+    [
+        ("", "no offset for {t}-0"),
+        ("{t},0,0\n", "no offset for {t}-1"),
+        ("other,{t},0,0\nother,{t},1,0\n", "no offset for {t}-0"),
+        ("{t},0,0\n{t},1,0\n{t}-store-changelog,0,0\n", "is not in an input topic"),
+    ],
+    ids=["empty", "partial", "other-group", "other-topic"],
+)
+def test_a_streams_reset_plan_must_list_exactly_the_input_partitions(dev, topic, tmp_path, plan, error):
+    dev.create_topic(topic, 2)
+    dev.create_topic(changelog := f"{topic}-store-changelog")
+    file = tmp_path / "plan.csv"
+    reset = "streams-application-reset", "--application-id", topic, "--input-topics", topic, "--from-file", file
+    file.write_text(plan.format(t=topic))
+    assert error.format(t=topic) in dev.tool(*reset, check=1).stderr
+    assert changelog in dev.tool("topics", "--list", check=0).stdout
+    file.write_text(f"{topic},0,0\n{topic},1,0\n")
+    assert changelog in dev.tool(*reset, check=0).stdout
