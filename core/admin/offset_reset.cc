@@ -78,7 +78,8 @@ class OffsetResolver {
   }
 
   Task<AdminResult<GroupOffsets>> offsets_by_time() {
-    KZ_CO_TRY(auto out, co_await offsets_at(options_.partitions, options_.target.value));
+    const int64_t time_ms = std::max<int64_t>(options_.target.value, 0);  // ListOffsets reads -1 as the log end
+    KZ_CO_TRY(auto out, co_await offsets_at(options_.partitions, time_ms));
     for (const auto& entry : out) {
       if (entry.second < 0) reset_.without_record.push_back(entry.first);
     }

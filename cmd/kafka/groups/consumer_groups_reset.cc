@@ -42,7 +42,7 @@ std::expected<admin::ResetTarget, ToolError> read_position(const std::string& te
                                        format_duration_ms((*time_ms - wall_ms()) / 1000 * 1000)),
                            "add the date, as in '2024-05-01 16:30', or use --to latest"));
     }
-    return admin::ResetTarget{ResetKind::kTimestamp, std::max<int64_t>(*time_ms, 0)};  // negative times are special
+    return admin::ResetTarget{ResetKind::kTimestamp, *time_ms};
   }
   return std::unexpected(
       illegal_argument("invalid value '" + text + "' for --to", std::string("expected ") + kResetTargets));
@@ -88,6 +88,18 @@ Done keep_selected_offsets(const Parsed& o, ResetPlan& listed) {
   }
   if (std::ranges::any_of(listed, [](const auto& group) { return !group.second.empty(); })) return {};
   return std::unexpected(illegal_argument(o.get("from-file") + " has no partition that --topic selects"));
+}
+
+// Many clients write -1 for the log end, or for no offset. It would be replaced by the log start.
+Done reject_negative_offsets(const ResetPlan& listed) {
+  for (const auto& [group, offsets] : listed) {
+    for (const auto& [tp, offset] : offsets) {
+      if (offset >= 0) continue;
+      return std::unexpected(
+          illegal_argument("Invalid negative offset", fmt::format("the reset plan has {} for {}", offset, tp.text())));
+    }
+  }
+  return {};
 }
 
 ToolError planning_error(const Parsed& o, const admin::AdminError& cause) {
@@ -157,6 +169,7 @@ std::expected<PlannedReset, ToolError> plan_reset(Tool& tool) {
     KZ_TRY(const auto text, read_user_file(o.get("from-file")));
     KZ_TRY(options.target.listed, read_reset_plan(text, o.all("group").size() == 1 ? o.get("group") : ""));
     KZ_RETURN_IF_ERROR(keep_selected_offsets(o, options.target.listed));
+    KZ_RETURN_IF_ERROR(reject_negative_offsets(options.target.listed));
     options.target.kind = ResetKind::kListed;
     options.all_topics = o.has("all-topics");
   } else {

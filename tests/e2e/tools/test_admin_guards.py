@@ -39,3 +39,17 @@ def test_a_streams_reset_plan_must_list_exactly_the_input_partitions(dev, topic,
     assert changelog in dev.tool("topics", "--list", check=0).stdout
     file.write_text(f"{topic},0,0\n{topic},1,0\n")
     assert changelog in dev.tool(*reset, check=0).stdout
+
+
+def test_a_negative_offset_in_a_reset_plan_does_not_rewind_the_group(dev, topic, tmp_path):
+    dev.create_topic(topic)
+    (tmp_path / "plan.csv").write_text(f"{topic},0,-1\n")
+    reset = "consumer-groups", "--reset-offsets", "--group", topic, "--from-file", tmp_path / "plan.csv"
+    assert "Invalid negative offset" in dev.tool(*reset, "--execute", "--yes", check=1).stderr
+
+
+def test_a_time_before_1970_is_the_start_of_the_log(dev, topic):
+    dev.create_topic(topic)
+    dev.tool("produce", topic, input="record\n", check=0)
+    reset = "consumer-groups", "--reset-offsets", "--group", topic, "--topic", topic, "--dry-run", "--export"
+    assert dev.tool(*reset, "--to-datetime", "1969-12-31T23:59:59.999", check=0).stdout.endswith(",0,0\n\n")
