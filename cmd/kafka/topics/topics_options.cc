@@ -194,6 +194,7 @@ Fallible<void> check_topic_usage(const Parsed& p, bool zookeeper) {
                     "kafka-configs CLI supports altering topic configs with a --bootstrap-server option)");
     rules.require({"partitions"});
   }
+  if (p.has("alter") && !p.get("replica-assignment").empty()) rules.require({"partitions"});
   only_with("config", {"alter", "create"});
   only_with("delete-config", {"alter"});
   if (!zookeeper) rules.exclude("delete-config", {"bootstrap-server"});

@@ -276,6 +276,11 @@ class ZkTopics {
                            std::to_string(count) + " partitions, " + std::to_string(*options_.partitions) +
                            " would not be an increase.");
     }
+    if (!options_.assignment.empty() && std::ssize(options_.assignment) != *options_.partitions) {
+      return api_error(ErrorCode::kInvalidReplicaAssignment,
+                       fmt::format("--replica-assignment lists {} partitions, but --partitions is {}.",
+                                   options_.assignment.size(), *options_.partitions));
+    }
     if (auto e = broker::check_new_partitions(*options_.partitions - count, 0); !e.ok()) return api_error(e);
     KZ_TRY(auto brokers, zk_.live_brokers(true));
     const auto& first = node->partitions.begin()->second.replicas;

@@ -78,6 +78,22 @@ def test_adding_partitions_does_not_bring_a_deleted_topic_back(kz, server, znode
     assert not znodes.exists(TOPIC)
 
 
+@pytest.mark.parametrize(
+    "options, error",
+    [
+        ("--partitions 5 --replica-assignment 0,0,0", "lists 3 partitions, but --partitions is 5"),
+        ("--partitions 2 --replica-assignment 0,0,0", "lists 3 partitions, but --partitions is 2"),
+        ("--partitions 2 --replica-assignment 0", "lists 1 partitions, but --partitions is 2"),
+        ("--replica-assignment 0,0", 'Missing required argument "[partitions]"'),
+    ],
+    ids=["too-few", "too-many", "only-existing", "no-count"],
+)
+def test_an_assignment_must_match_the_partition_count(kz, server, znodes, options, error):
+    words = "--zookeeper", server.address, "--alter", "--topic", "t", *options.split()
+    assert error in kzlib.run(kz, "topics", *words, check=1).stderr
+    assert json.loads(znodes.get(TOPIC)[0])["partitions"] == {"0": [0]}
+
+
 def test_an_empty_assignment_creates_no_topic(kz, server, znodes):
     words = "--zookeeper", server.address, "--create", "--topic", "u", "--replica-assignment", ""
     assert 'Missing required argument "[partitions]"' in kzlib.run(kz, "topics", *words, check=1).stderr
