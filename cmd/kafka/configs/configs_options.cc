@@ -116,6 +116,12 @@ std::vector<std::string> entity_names(const Parsed& parsed, const std::vector<st
   return out;
 }
 
+// The logger of a Scala object has a '$' in its name.
+bool is_key_character(char c) {
+  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+         std::string_view("._-$").contains(c);
+}
+
 // A position is outside brackets if the next bracket after it is an opening one, or if there is none.
 bool is_outside_brackets(const std::string& text, size_t at) {
   const size_t bracket = text.find_first_of("[]", at + 1);
@@ -250,6 +256,10 @@ std::expected<ConfigRequest, ToolError> read_config_request(const Parsed& p, con
              " is specified. This configuration will be ignored if the version is newer than the "
              "inter.broker.protocol.version specified in the broker or if the inter.broker.protocol.version is 3.0 or "
              "newer. This configuration is deprecated and it will be removed in Apache Kafka 4.0.");
+  }
+  for (const auto& [key, value] : r.add) {  // a broker would store such a key, and ignore it
+    if (!std::ranges::all_of(key, is_key_character))
+      return std::unexpected(illegal_argument("Invalid character found for config key: " + key));
   }
   for (const std::string& list : p.all("delete-config")) {
     for (const std::string& key : java_split(list)) r.remove.emplace_back(trim(key));

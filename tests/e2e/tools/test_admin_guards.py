@@ -53,3 +53,8 @@ def test_a_time_before_1970_is_the_start_of_the_log(dev, topic):
     dev.tool("produce", topic, input="record\n", check=0)
     reset = "consumer-groups", "--reset-offsets", "--group", topic, "--topic", topic, "--dry-run", "--export"
     assert dev.tool(*reset, "--to-datetime", "1969-12-31T23:59:59.999", check=0).stdout.endswith(",0,0\n\n")
+
+
+def test_a_quoted_key_is_not_stored_in_a_broker(faulty):
+    alter = "configs", "--alter", "--broker-defaults", "--add-config", "'log.retention.ms=-1'"
+    assert "Invalid character found for config key" in faulty.tool(*alter, check=1).stderr
