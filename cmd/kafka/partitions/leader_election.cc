@@ -261,7 +261,8 @@ std::expected<int, ToolError> elect_preferred(Tool& tool) {
 }
 
 // Creates /admin/preferred_replica_election, which the controller watches.
-Done elect_preferred_through_zookeeper(const Parsed& parsed, Output& out) {
+// Returns whether all requested partitions exist.
+std::expected<bool, ToolError> elect_preferred_through_zookeeper(const Parsed& parsed, Output& out) {
   if (parsed.has("output")) {
     return std::unexpected(
         illegal_argument("--output needs --bootstrap-server", "election results are not available through ZooKeeper"));
@@ -300,7 +301,7 @@ Done elect_preferred_through_zookeeper(const Parsed& parsed, Output& out) {
   for (const auto& tp : missing) {
     out.line("Skipping preferred replica leader election for partition " + tp.text() + " since it doesn't exist.");
   }
-  return {};
+  return missing.empty();
 }
 
 int run_preferred_election(const Invocation& invocation, const Parsed& parsed) {
@@ -322,8 +323,9 @@ int run_preferred_election(const Invocation& invocation, const Parsed& parsed) {
     return run_tool(invocation, with_command_config(parsed, "admin.config"), parsed.get("bootstrap-server"),
                     elect_preferred, print_uncaught);
   }
-  const Done done = elect_preferred_through_zookeeper(parsed, out);
-  return done ? finish_output(out, 0) : end_with_error(invocation, out, Format::kClassic, done.error(), print_uncaught);
+  const auto complete = elect_preferred_through_zookeeper(parsed, out);
+  if (!complete) return end_with_error(invocation, out, Format::kClassic, complete.error(), print_uncaught);
+  return finish_output(out, !*complete && strict_exit(invocation) ? 1 : 0);
 }
 
 }  // namespace

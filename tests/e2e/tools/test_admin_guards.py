@@ -58,3 +58,9 @@ def test_a_time_before_1970_is_the_start_of_the_log(dev, topic):
 def test_a_quoted_key_is_not_stored_in_a_broker(faulty):
     alter = "configs", "--alter", "--broker-defaults", "--add-config", "'log.retention.ms=-1'"
     assert "Invalid character found for config key" in faulty.tool(*alter, check=1).stderr
+
+
+def test_an_election_through_zookeeper_fails_for_a_missing_partition(dev, topic, tmp_path):
+    (tmp_path / "partitions.json").write_text(json.dumps({"partitions": [{"topic": topic, "partition": 0}]}))
+    words = "--zookeeper", dev.zookeeper, "--path-to-json-file", tmp_path / "partitions.json"
+    assert "Skipping" in kzlib.run(dev.kz, "preferred-replica-election", *words, check=1).stdout
