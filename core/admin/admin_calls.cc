@@ -30,6 +30,12 @@ bool is_for_group_coordinator(const AnyRequest& request) {
   return key == kDescribeGroups || key == kConsumerGroupDescribe || key == kOffsetFetch || key == kDeleteGroups;
 }
 
+// The error for which a request is repeated, or kNone. ListGroups goes to every broker, but to each as a coordinator.
+ErrorCode error_to_retry(const Route& route, const AnyRequest& request, const void* response) {
+  const bool lists_groups = static_cast<kafka::ApiKey>(request.api_key) == kafka::ApiKey::kListGroups;
+  return request.routing_error(lists_groups ? Route::group("") : route, response);
+}
+
 }  // namespace
 
 bool Route::is_misrouted(ErrorCode code) const {
@@ -154,7 +160,7 @@ void AdminCalls::send_attempt(const CallPtr& call, BrokerId node, Timeouts wait)
         body = Slice();
         if (!response) return on_failure(call, node, response.error(), call->request.name);
         call->sent = true;
-        const ErrorCode misrouted = call->request.routing_error(call->route, response->get());
+        const ErrorCode misrouted = error_to_retry(call->route, call->request, response->get());
         note(*call, node, misrouted);
         if (misrouted != ErrorCode::kNone) return retry_with_lookup(call);
         finish(*call, AnyResponse{std::move(*response), version, call->response_lost, node});
@@ -222,11 +228,19 @@ void AdminCalls::fetch_nodes(const char* name, AdminDone<TypedResponse<kafka::Me
   AnyRequest request = client_.config().controllers ? controllers_request()
                                                     : AnyRequest::of<kafka::MetadataRequest, kafka::MetadataResponse>(
                                                           [](int16_t) { return kafka::MetadataRequest{}; });
-  send(name, Route::any(), 1, std::move(request), [this, done = std::move(done)](AdminResult<AnyResponse> any) mutable {
+  auto adopt = [this, done = std::move(done)](AdminResult<AnyResponse> any) mutable {
     auto response = typed<kafka::MetadataResponse>(std::move(any));
     if (response) client_.adopt(response->body);
     done(std::move(response));
-  });
+  };
+  send(name, Route::any(), 1, request,
+       [this, name, request, adopt = std::move(adopt)](AdminResult<AnyResponse> any) mutable {
+         // A broker reports an empty cluster until the controller has sent it the metadata. Callers that have chosen it
+         // with find_informed_broker() expect that. For the others, the call waits until a controller is known.
+         const bool uninformed = any && static_cast<const kafka::MetadataResponse*>(any->body.get())->brokers.empty();
+         if (!uninformed || any->broker == preferred_) return adopt(std::move(any));
+         send(name, Route::controller(), 1, request, std::move(adopt));
+       });
 }
 
 void AdminCalls::find_informed_broker(AdminDone<TypedResponse<kafka::MetadataResponse>> done) {

@@ -99,8 +99,10 @@ Task<AdminResult<void>> add_topic_configs(Client& client, std::vector<TopicDescr
 Task<AdminResult<Topics>> list_topics(Client& client) {
   kafka::MetadataRequest request;
   request.topics.reset();
-  KZ_CO_TRY(auto response,
-            co_await client.send<kafka::MetadataResponse>("listTopics", Route::any(), 1, std::move(request)));
+  KZ_CO_TRY(auto response, co_await client.send<kafka::MetadataResponse>("listTopics", Route::any(), 1, request));
+  if (response.body.brokers.empty()) {  // this broker has not received the metadata yet, and knows no topics
+    KZ_CO_TRY(response, co_await client.send<kafka::MetadataResponse>("listTopics", Route::controller(), 1, request));
+  }
   co_return client::topics_from(take_topics(client, std::move(response.body)));
 }
 

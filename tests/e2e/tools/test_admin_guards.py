@@ -64,3 +64,33 @@ def test_an_election_through_zookeeper_fails_for_a_missing_partition(dev, topic,
     (tmp_path / "partitions.json").write_text(json.dumps({"partitions": [{"topic": topic, "partition": 0}]}))
     words = "--zookeeper", dev.zookeeper, "--path-to-json-file", tmp_path / "partitions.json"
     assert "Skipping" in kzlib.run(dev.kz, "preferred-replica-election", *words, check=1).stdout
+
+
+@pytest.mark.parametrize("error", ["COORDINATOR_LOAD_IN_PROGRESS", "COORDINATOR_NOT_AVAILABLE"])
+def test_listing_groups_waits_for_a_coordinator(faulty, error):
+    faulty.tool("consumer-groups", "--reset-offsets", "--group", "g", "--topic", "t", "--to-latest", "--execute", check=0)
+    faulty.do(f"fault add --api listgroups --error {error} --times 2")
+    assert faulty.tool("kafka-consumer-groups.sh", "--list", check=0).stdout == "g\n"
+
+
+@pytest.mark.slow
+def test_a_broker_without_metadata_is_not_an_empty_cluster(kz, tmp_path):
+    """kz's broker delays its empty response by 5 s. Apache's sends it at once."""
+    lines = "topics --list", "topics --delete --if-exists --topic t", "group --list", "broker-api-versions", "log-dirs"
+    with contextlib.closing(Cluster(kz, tmp_path, implementations=("kz",))) as cluster:
+        cluster.create_topic("t", 1, 1)
+        cluster.brokers[0].stop()
+        zookeeper = zklib.client(cluster.zookeeper)
+        try:
+            zookeeper.create("/controller", b'{"version":1,"brokerid":77,"timestamp":"0"}')
+            cluster.brokers[0].start(wait=False).wait_ready()
+            at = "--bootstrap-server", f"127.0.0.1:{cluster.brokers[0].port}"
+            with concurrent.futures.ThreadPoolExecutor(len(lines) + 1) as pool:
+                waiting = pool.submit(kzlib.run, kz, "kafka-topics.sh", "--list", *at, check=0)
+                ended = pool.map(lambda line: kzlib.run(kz, *line.split(), *at, "--timeout", "7s").returncode, lines)
+                statuses = dict(zip(lines, ended))
+                zookeeper.delete("/controller")
+            assert statuses == dict.fromkeys(lines, 1)
+            assert waiting.result().stdout == "t\n"
+        finally:
+            zookeeper.stop()
