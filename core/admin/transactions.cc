@@ -203,9 +203,10 @@ Task<AdminResult<TransactionListings>> list_transactions(Client& client, ListTra
   TransactionListings long_running;
   for (TransactionListing& t : listed) {
     if (t.state != "Ongoing" && !t.state.starts_with("Prepare")) continue;
-    // Errors are ignored, because the transaction may have completed since it was listed.
     const auto described = co_await describe_transaction(client, t.transactional_id);
-    if (described && described->duration_ms > options.longer_than_ms) long_running.push_back(std::move(t));
+    if (!described && described.error().code == AdminErrc::kNotFound) continue;  // expired since it was listed
+    if (!described) co_return std::unexpected(described.error());
+    if (described->duration_ms > options.longer_than_ms) long_running.push_back(std::move(t));
   }
   co_return std::move(long_running);
 }

@@ -74,6 +74,18 @@ def test_listing_groups_waits_for_a_coordinator(faulty, error):
 
 
 @pytest.mark.slow
+def test_a_transaction_of_unknown_duration_is_not_left_out(faulty):
+    producer = confluent_kafka.Producer({"bootstrap.servers": faulty.bootstrap, "transactional.id": "open"})
+    producer.init_transactions()
+    producer.begin_transaction()
+    producer.produce("t", b"record")
+    producer.flush()
+    assert "open" in faulty.tool("transactions", "list", "--duration-filter", 0, check=0).stdout
+    faulty.do("fault add --api describetransactions --drop-response")
+    faulty.tool("transactions", "list", "--duration-filter", 0, "--timeout", "2s", check=1)
+
+
+@pytest.mark.slow
 def test_a_broker_without_metadata_is_not_an_empty_cluster(kz, tmp_path):
     """kz's broker delays its empty response by 5 s. Apache's sends it at once."""
     lines = "topics --list", "topics --delete --if-exists --topic t", "group --list", "broker-api-versions", "log-dirs"
