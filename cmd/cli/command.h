@@ -125,9 +125,9 @@ struct Invocation {
 
 // Selects the parser, and the way that usage errors are printed under Apache's script names. All exit with status 1.
 enum class Grammar : uint8_t {
-  kJoptUncaught,  // joptsimple; prints `Exception in thread "main" joptsimple...: message` (topics, acls)
+  kJoptUncaught,  // joptsimple; prints `Exception in thread "main" joptsimple...: message` (acls, dump-log)
   kJoptUsage,     // joptsimple; prints the message and all options (console tools)
-  kJoptCaught,    // joptsimple; every error goes to Command::value_error (get-offsets)
+  kJoptCaught,    // joptsimple; calls Command::value_error, or else prints the message and the exception (topics)
   kArgparse,      // argparse4j; prints the usage and "PROGRAM: error: message" (producer-perf-test)
   kPlain,         // CLI11, for commands that Apache does not have; prints "kz dev: unknown option --x" and a hint
   kRaw,           // the command parses Parsed::words() itself (zk-cli, zk-server, kafka-server-start)

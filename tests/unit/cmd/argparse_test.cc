@@ -17,7 +17,8 @@ constexpr const char* kUsage =
     "                            [--transactional-id TRANSACTIONAL-ID]\n"
     "                            [--transaction-duration-ms TRANSACTION-DURATION]\n"
     "                            (--record-size RECORD-SIZE |\n"
-    "                            --payload-file PAYLOAD-FILE)\n";
+    "                            --payload-file PAYLOAD-FILE |\n"
+    "                            --payload-monotonic)\n";
 
 std::string error_of(const Command& command, const std::vector<std::string>& args) {
   const ParseOutcome outcome = parse_argparse(command, args, {});
@@ -51,12 +52,12 @@ TEST_CASE("usage and errors of argparse4j, blanks included") {
   CHECK(error_of(perf, {"--topic"}) == "error: argument --topic: expected one argument\n");
   CHECK(error_of(perf, {"foo", "bar"}) == "error: unrecognized arguments: 'foo bar'\n");
   CHECK(error_of(perf, {"--tpic", "t"}) == "error: unrecognized arguments: '--tpic'\n\nDid you mean:\n\t--topic\n");
-  CHECK(error_of(perf, {"--throughput", "abc"}) ==
-        "error:  argument  --throughput:  could  not  convert\n'abc' to Integer (For input string: \"abc\")\n");
+  CHECK(error_of(perf, {"--record-size", "abc"}) ==
+        "error:  argument  --record-size:  could  not  convert\n'abc' to Integer (For input string: \"abc\")\n");
   CHECK(error_of(perf, {"--record-size", "1", "--payload-file", "f"}) ==
         "error:  argument  --payload-file:  not  allowed  with\nargument --record-size\n");
   CHECK(error_of(perf, {"--topic", "t", "--num-records", "1", "--throughput", "-1"}) ==
-        "error: one of  the arguments --record-size --payload-\nfile is required\n");
+        "error: one of  the arguments --record-size --payload-\nfile --payload-monotonic is required\n");
 }
 
 TEST_CASE("argparse: multiple values, negative numbers, abbreviations and newer option names") {

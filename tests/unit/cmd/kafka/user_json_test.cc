@@ -70,7 +70,7 @@ TEST_CASE("partitions of kafka-leader-election") {
         std::set<TopicPartition>{{"a", 2}, {"b", 0}});
   CHECK(parse("{}").error().message == "none");
   const std::string one = "{\"topic\": \"a\", \"partition\": 1}";
-  CHECK(parse("{\"partitions\": [" + one + "," + one + "]}").error().message == "twice: a-1");
+  CHECK(parse("{\"partitions\": [" + one + "," + one + "]}").error().message == "twice: [a-1]");
 }
 
 }  // namespace
