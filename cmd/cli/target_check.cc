@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 
 #include "cmd/cli/command_line.h"
 #include "cmd/cli/option_table.h"
@@ -77,9 +78,16 @@ UsageError target_error(std::string message, std::string hint_text) {
 // An empty variable and the `true` of `--force true` select nothing.
 bool is_redundant(std::string_view word) { return trim(word).empty() || word == "true"; }
 
+// Many guides write `--cluster kafka-cluster` or `--cluster '*'`, although there is only one cluster to select.
+constexpr std::string_view kClusterFlag = "--cluster";
+
+bool follows_cluster_flag(const std::vector<std::string>& args, std::string_view word) {
+  return !std::ranges::search(args, std::array{kClusterFlag, word}).empty();
+}
+
 std::optional<UsageError> check_option_values(const Option& option, const std::vector<std::string>& values) {
   for (const std::string& value : values) {
-    if (option.kind == ArgKind::kFlag && !is_redundant(value)) {
+    if (option.kind == ArgKind::kFlag && !is_redundant(value) && option.spelled() != kClusterFlag) {
       return target_error(option.spelled() + " takes no value", "remove the value, or the whole option");
     }
     if (is_listed(option.name, kNeverEmpty) && value.find_first_not_of(", ") == std::string::npos) {
@@ -102,7 +110,9 @@ std::optional<UsageError> check_target(const Invocation& invocation, const Parse
     if (auto error = check_option_values(option, parsed.all(option.name))) return error;
   }
   if (tool->only_adds || !unexpected_argument(command, parsed)) return std::nullopt;
-  const auto stray = std::ranges::find_if_not(parsed.words(), is_redundant);
+  const auto stray = std::ranges::find_if_not(parsed.words(), [&](const std::string& word) {
+    return is_redundant(word) || follows_cluster_flag(invocation.args, word);
+  });
   if (stray == parsed.words().end()) return std::nullopt;
   // The word itself may be the rest of an unquoted password.
   const auto position = std::ranges::find(invocation.args, *stray) - invocation.args.begin() + 1;

@@ -123,6 +123,9 @@ def test_an_ignored_part_of_the_command_line_stops_a_write(target, line, error):
         "kafka-topics.sh --delete --topic a '' --if-exists true",
         "kafka-streams-application-reset.sh --application-id a --zookeeper localhost:2181",
         "kafka-cluster.sh unregister --id 1 --id 1",
+        "kafka-acls.sh --add --allow-principal User:a --cluster kafka-cluster",
+        "kafka-acls.sh --remove --force --allow-principal User:a --cluster '*'",
+        "kafka-acls.sh --add --allow-principal User:a --cluster=kafka-cluster",
     ],
 )
 def test_harmless_arguments_are_accepted_as_by_apache(target, line):
