@@ -105,7 +105,7 @@ std::optional<int> parse_options(const std::vector<std::string>& args, bool kafk
     } else {
       const std::string near = unknown_option_hint(kZkCliCommand, std::string(name));
       hint(args[i] + " is not a zk-cli option; " + (near.empty() ? "`kz help zk-cli` lists the options" : near));
-      unknown = args[i];
+      if (!is_listed(args[i], "--|-cmd|--cmd")) unknown = args[i];  // scripts put these before the command
     }
   }
   // Apache's shell ignores an unknown option. It may be a misspelled address, so the default must not take its place.

@@ -33,6 +33,11 @@ def test_an_address_that_is_not_used_stops_the_shell(cli, options):
     cli("stat {path}")
 
 
+@pytest.mark.parametrize("word", ["--", "-cmd", "--cmd"])
+def test_a_word_that_introduces_the_command_is_ignored(cli, word):
+    assert "before" in cli(word + " get {path}").stdout
+
+
 def test_a_failed_connect_leaves_the_previous_server(cli):
     assert "Not connected" in cli(input=f"connect other:port\ndeleteall {cli.path}\n", check=None).stdout
     cli("stat {path}")
