@@ -37,6 +37,12 @@ class ZnodeAcls final : public AclStore {
   explicit ZnodeAcls(std::unique_ptr<Znodes> znodes) : zk_(std::move(znodes)) {}
 
   Done add(const AclResource& resource, const AclSet& entries) override {
+    // The znode would be a child of another resource's, where nobody looks for it.
+    if (resource.name.contains('/')) {
+      return std::unexpected(
+          illegal_argument("ACL binding contains invalid resource name: " + resource.name,
+                           "a name in ZooKeeper cannot contain /; use a prefix that ends before it"));
+    }
     return change(resource, [&](AclSet& all) { all.insert(entries.begin(), entries.end()); });
   }
 

@@ -35,6 +35,12 @@ def znodes(server):
     client.stop()
 
 
+def test_an_acl_for_a_name_with_a_slash_is_rejected(kz, server, znodes):
+    line = f"--authorizer-properties zookeeper.connect={server.address} --add --deny-principal User:a --group a/b"
+    assert "invalid resource name: a/b" in kzlib.run(kz, "kafka-acls.sh", *line.split(), check=1).stdout
+    assert not znodes.exists("/kafka-acl/Group/a")
+
+
 def run_interrupted(kz, server, line, marker, action):
     """Runs a tool through a relay that calls `action` before it forwards the first request that contains `marker`."""
     actions = [action]
