@@ -3,6 +3,7 @@
 // Source: TxnLogToolkit, LogChopper @ 3.8.0. Unlike Apache's tool, it can also truncate a log that is corrupt after
 // that zxid.
 #include <fmt/format.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cctype>
@@ -74,7 +75,15 @@ class LogCopy {
     out_.raw(payload);
     out_.u8('B');
   }
-  Status save(const std::string& path) { return storage::posix_fs().write_atomically(path, out_.text()); }
+  // The copy has the same secrets as `original` and will take its place, so it gets the same owner and mode.
+  Status save(const std::string& path, const std::string& original) {
+    KZ_RETURN_IF_ERROR(storage::posix_fs().write_private(path, out_.text()));
+    if (struct stat info{}; ::stat(original.c_str(), &info) == 0) {
+      (void)!::chown(path.c_str(), info.st_uid, info.st_gid);  // only root can give a file away
+      ::chmod(path.c_str(), info.st_mode & ACCESSPERMS);
+    }
+    return {};
+  }
 
  private:
   Buffer out_;
@@ -107,8 +116,8 @@ std::optional<bool> confirm_fix() {
   }
 }
 
-int save(LogCopy& copy, const std::string& path) {
-  if (const Status saved = copy.save(path); !saved) {
+int save(LogCopy& copy, const std::string& path, const std::string& original) {
+  if (const Status saved = copy.save(path, original); !saved) {
     fmt::print(stderr, "Cannot write {}: {}\n", path, error_text(saved.error()));
     return kUnexpected;
   }
@@ -179,7 +188,7 @@ int dump(LogFileReader& log, const TxnLogRequest& o) {
   }
   fmt::print(stdout, "EOF reached after {} txns.\n", count);
   if (!o.recover) return 0;
-  if (const int failed = save(copy, fixed_path)) return failed;
+  if (const int failed = save(copy, fixed_path, o.file)) return failed;
   fmt::print(stdout, "Recovery file {} has been written with {} fixed CRC error(s)\n", fixed_path, fixed);
   return 0;
 }
@@ -220,7 +229,7 @@ int chop(LogFileReader& log, const TxnLogRequest& o) {
         return chop_failed(o);
       }
       fmt::print(stdout, "Chopping at {:x} new log has {} records\n", *o.zxid, count);
-      return save(copy, fmt::format("{}.chopped{}", o.file, *o.zxid));
+      return save(copy, fmt::format("{}.chopped{}", o.file, *o.zxid), o.file);
     }
     if (previous != -1 && entry->zxid() != previous + 1) {
       const bool same_epoch = entry->zxid() >> 32 == previous >> 32;

@@ -25,6 +25,22 @@ def test_stop_fails_if_the_pid_file_is_unreadable(kz, server, tmp_path):
     assert "FAILED TO STOP" in done.stdout
 
 
+@pytest.fixture
+def short_log(kz, server, tmp_path):
+    run(kz, "zk-cli", "-server", server.address, "ls", "/", check=0)  # a session is two transactions
+    log = tmp_path / "log.1"
+    log.write_bytes((server.version_2 / "log.1").read_bytes()[: 1 << 16])
+    return log
+
+
+@pytest.mark.parametrize("mode", [0o600, 0o640], ids=oct)
+def test_a_copy_of_a_log_has_its_mode(kz, short_log, mode):
+    short_log.chmod(mode)
+    run(kz, "zkTxnLogToolkit.sh", "--chop", "--zxid", 1, short_log, check=0)
+    run(kz, "zkTxnLogToolkit.sh", "--recover", short_log, check=0)
+    assert [file.stat().st_mode & 0o777 for file in short_log.parent.glob("log.1.*")] == [mode, mode]
+
+
 def test_recovery_without_an_answer_fails(kz, server, tmp_path):
     run(kz, "zk-cli", "-server", server.address, "create", "/b", "intact", check=0)
     log = tmp_path / "log.1"
