@@ -280,7 +280,10 @@ int run_txn_log_toolkit(const Invocation& invocation, const Parsed&) {
     fmt::print(stderr, "File doesn't exist or not readable: {}\n", o.file);
     return kUnexpected;
   }
-  return o.chop && o.zxid ? chop(*log, o) : dump(*log, o);
+  const int status = o.chop && o.zxid ? chop(*log, o) : dump(*log, o);
+  if (std::fflush(stdout) == 0) return status;
+  std::perror("kz: cannot write to standard output");
+  return kUnexpected;
 }
 
 }  // namespace

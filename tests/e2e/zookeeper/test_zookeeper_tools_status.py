@@ -41,6 +41,12 @@ def test_a_copy_of_a_log_has_its_mode(kz, short_log, mode):
     assert [file.stat().st_mode & 0o777 for file in short_log.parent.glob("log.1.*")] == [mode, mode]
 
 
+def test_a_short_dump_to_a_full_disk_fails(kz, short_log):
+    assert (
+        "No space left" in run("sh", "-c", '"$@" >/dev/full', "sh", kz, "zkTxnLogToolkit.sh", short_log, check=1).stderr
+    )
+
+
 def test_recovery_without_an_answer_fails(kz, server, tmp_path):
     run(kz, "zk-cli", "-server", server.address, "create", "/b", "intact", check=0)
     log = tmp_path / "log.1"
