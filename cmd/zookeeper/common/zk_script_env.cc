@@ -36,9 +36,9 @@ constexpr const char* kBashIfInstalled = "$(command -v bash || echo /bin/sh)";
 // Sources the file in a shell and imports every variable that it sets.
 void source(Variables& variables, const std::string& file, const std::string& shell = kBashIfInstalled) {
   if (!storage::posix_fs().exists(file)) return;
-  std::string assignments;
+  std::string assignments = "env ";  // the shell would take a name with a dot for a command
   for (const auto& [name, value] : variables) {
-    if (name.starts_with("ZOO") || name.ends_with("JVMFLAGS")) assignments += name + "=" + shell_quote(value) + " ";
+    if (name.starts_with("ZOO") || name.ends_with("JVMFLAGS")) assignments += shell_quote(name + "=" + value) + " ";
   }
   const std::string script =
       assignments + shell + " -c " + shell_quote("set -a; . " + shell_quote(file) + " >/dev/null; env -0");

@@ -18,6 +18,12 @@ def test_zk_server_fails_for_a_misspelled_subcommand_or_file(kz, server, tmp_pat
     run(kz, "zk-server", "stop", tmp_path / "none.cfg", check=1)
 
 
+def test_a_variable_with_a_dot_does_not_hide_the_environment_file(kz, tmp_path):
+    (tmp_path / "zookeeper-env.sh").write_text("ZOO_LOG_DIR=/from/the/file\n")
+    done = run(kz, "zk-server", "--config", tmp_path, "print-cmd", env={"ZOO_CFG_ssl.protocol": "TLS"}, check=0)
+    assert "/from/the/file/" in done.stdout
+
+
 def test_stop_fails_if_the_pid_file_is_unreadable(kz, server, tmp_path):
     pid_file = tmp_path / "pid"
     pid_file.mkdir()  # which even root cannot read as a file
