@@ -245,6 +245,7 @@ void GroupMember::lead(const kafka::JoinGroupResponse& response) {
     if (round == epoch_ && state_ == State::kSyncing) assign(response, members, strategy);
   };
   for (const auto& topic : group_topics_) client_.add_topic(topic);
+  client_.request_metadata();  // the metadata of all topics lacks one that does not exist, even if it was added before
 }
 
 void GroupMember::assign(const kafka::JoinGroupResponse& response, std::vector<GroupMemberInfo> members,

@@ -80,6 +80,28 @@ def test_a_slow_reader_gets_no_record_twice_in_a_rebalance(dev, topic, tmp_path,
     assert {line.strip() for line in lines} == set(values)
 
 
+@pytest.mark.slow
+def test_a_leader_with_a_pattern_assigns_although_a_member_names_a_missing_topic(dev, topic, tmp_path):
+    dev.create_topic(topic)
+    members = []
+
+    def join(heartbeat_ms, *selection):
+        settings = [f"heartbeat.interval.ms={heartbeat_ms}", "allow.auto.create.topics=false"]
+        options = [word for setting in settings for word in ("--consumer-property", setting)]
+        command = [dev.kz, "console-consumer", "-b", dev.bootstrap, "--group", topic, *selection, *options]
+        members.append(kzlib.Process(command, tmp_path / f"member-{len(members)}"))
+        stable = ["Stable", str(len(members))]
+        kzlib.wait_for(f"{len(members)} members", lambda: describe_group(dev, topic, "--state")[0][-2:] == stable, 30)
+
+    try:
+        join(100, "--include", topic)
+        join(1000, "--topic", "missing")  # rejoins after the leader has refreshed its metadata
+        join(100, "--topic", topic)
+    finally:
+        for process in members:
+            process.stop(signal.SIGKILL)
+
+
 @pytest.mark.parametrize("tool", [*TOOLS, "verifiable-consumer"])
 def test_a_closed_pipe_is_a_failure_and_the_rest_is_not_committed(dev, topic, tool):
     fill(dev, topic, 5000)
