@@ -312,6 +312,7 @@ void Consumer::on_fetch(std::map<TopicPartition, std::pair<uint64_t, Offset>> re
     }
     return schedule_pump(now() + ms(config_.retry_backoff_ms));
   }
+  client_.connections().throttle(node, ms(response->throttle_time_ms));
   if (response->throttle_time_ms > 0 && response->responses.empty()) {  // KIP-219
     for (auto& [tp, p] : partitions_) {
       if (requested.contains(tp)) p.last_error = ErrorCode::kThrottlingQuotaExceeded;

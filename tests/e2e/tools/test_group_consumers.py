@@ -116,6 +116,17 @@ def test_a_closed_pipe_is_a_failure_and_the_rest_is_not_committed(dev, topic, to
     assert committed(dev, topic) < 1000  # the pipe holds 64 KiB
 
 
+@pytest.mark.slow
+def test_a_fetch_does_not_time_out_while_the_broker_throttles_it(dev, topic):
+    values = fill(dev, topic, 2000)  # slightly more than the quota allows in its window of ten seconds
+    quota = "--entity-type", "clients", "--entity-name", topic, "--add-config", "consumer_byte_rate=15000"
+    dev.tool("configs", "--alter", *quota, check=0)
+    options = "--consumer-property", f"client.id={topic}", "--consumer-property", "request.timeout.ms=2000"
+    consumed = kzlib.run(*member(dev, "console-consumer", topic, "--max-messages", len(values), *options), check=0)
+    assert consumed.stdout.split() == values
+    assert "throttles this client" in consumed.stderr and "does not respond" not in consumed.stderr
+
+
 def test_a_full_disk_is_a_failure_and_nothing_is_committed(dev, topic):
     fill(dev, topic, 3)
     with open("/dev/full", "w") as full:
