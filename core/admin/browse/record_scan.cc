@@ -81,9 +81,9 @@ class RecordScan::Impl {
   bool idle_ = false;  // the last poll found no new offsets
   TimePoint partitions_checked_;
   TimePoint left_out_checked_;
-  int64_t opened_ms_;               // since the Unix epoch
-  std::optional<Retries> retries_;  // from the first failed round until one succeeds
-  TimePoint failing_since_;
+  int64_t opened_ms_;                       // since the Unix epoch
+  std::optional<Retries> retries_;          // from the first failed round until one succeeds
+  std::optional<TimePoint> unknown_since_;  // since when the failed rounds have not found the topic
 };
 
 // The merge order. A partition about which nothing is known comes first, because it could have the next record.
@@ -375,7 +375,7 @@ Task<AdminResult<bool>> RecordScan::Impl::skip_expired(std::vector<PartitionScan
 Task<AdminResult<void>> RecordScan::Impl::back_off(TopicPartition tp, kafka::ErrorCode code) {
   if (!retries_) {
     retries_.emplace(client_, client_.api_timeout(), options_.follow);
-    failing_since_ = client_.now().mono;
+    unknown_since_.reset();
   }
   const auto known = topic_partitions().find(tp.partition);
   const BrokerId leader = known == topic_partitions().end() ? client::kNoNode : known->second.leader;
@@ -384,7 +384,9 @@ Task<AdminResult<void>> RecordScan::Impl::back_off(TopicPartition tp, kafka::Err
   const bool waited = offline && !options_.follow && !left_out_.empty();
   const bool allowed = retries_->allow("records", code, leader, tp) && !waited;
   const bool unknown = code == kafka::ErrorCode::kUnknownTopicOrPartition;
-  if (unknown ? client_.now().mono - failing_since_ >= kUnknownTopicGrace : !allowed) {
+  // The grace time does not include an outage before it, which is how a broker comes to be starting.
+  unknown_since_ = unknown ? std::optional(unknown_since_.value_or(client_.now().mono)) : std::nullopt;
+  if (unknown ? client_.now().mono - *unknown_since_ >= kUnknownTopicGrace : !allowed) {
     AdminError error = read_error(tp, unknown ? AdminError::of(code) : retries_->error());
     retries_.reset();
     if (unknown || options_.follow || !options_.skip_unavailable) co_return std::unexpected(std::move(error));

@@ -55,6 +55,17 @@ def test_a_recreated_topic_is_an_error(dev, topic, tmp_path):
         assert_fails_with(follower, "was deleted and created again")
 
 
+@pytest.mark.slow
+def test_a_topic_that_is_briefly_unknown_after_an_outage_is_not_deleted(own_dev, topic):
+    own_dev.create_topic(topic)
+    own_dev.tool("produce", topic, input="first\n", check=0)
+    # The retries are 100 ms apart, so the outage is longer than the five seconds that an unknown topic gets.
+    for error, times in ("NOT_LEADER_OR_FOLLOWER", 55), ("UNKNOWN_TOPIC_OR_PARTITION", 1):
+        fault = "--api", "fetch", "--error", error, "--times", times
+        kzlib.run(own_dev.kz, "dev", "fault", "add", *fault, "--data-dir", own_dev.data, check=0)
+    assert own_dev.tool("consume", topic, "--follow", "-n", 1, check=0).stdout == "first\n"
+
+
 def test_deleted_records_are_reported_while_following(dev, topic, tmp_path):
     dev.create_topic(topic)
     dev.tool("produce", topic, input="old\n", check=0)
