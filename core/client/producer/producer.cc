@@ -458,7 +458,10 @@ bool Producer::seal(Partition& p, Batch& batch) {
 }
 
 void Producer::pump() {
+  const auto alive = lifetime_.token();
   expire_batches();
+  if (alive.expired()) return;
+
   if (config_.idempotence && producer_id_ < 0) init_producer_id();
   const TimePoint at = now();
   TimePoint next = TimePoint::max();

@@ -24,7 +24,8 @@ def mirror(kz, source, tmp_path):
             kz, "mirror-maker", "--consumer.config", tmp_path / "from", "--producer.config", tmp_path / "to",
             "--include", "t", "--offset.commit.interval.ms", 100,
         ]  # fmt: skip
-        started.append(kzlib.Process(argv, tmp_path / "log"))
+        # glibc overwrites freed memory, because mirror maker destroys its producer in a callback of that producer.
+        started.append(kzlib.Process(argv, tmp_path / "log", env={"MALLOC_PERTURB_": "165"}))
         return started[-1]
 
     yield start
@@ -50,6 +51,15 @@ def test_no_record_overtakes_a_rejected_one(source, mirror, start_dev, producer,
     process = mirror(f"bootstrap.servers={target.bootstrap_servers}\n{producer}")
     assert process.wait_for_exit() == 255 and "RecordTooLargeException" in process.output()
     assert target.run("consume", "t") == ""
+    assert source.requests("offset-commit") == []
+
+
+def test_it_exits_if_a_record_expires(source, mirror, start_dev):
+    target = start_dev(topics={"t": 1})
+    source.run("produce", "t", input="a\n")
+    target.fault("init-producer-id", error="COORDINATOR_LOAD_IN_PROGRESS")
+    process = mirror(f"bootstrap.servers={target.bootstrap_servers}\ndelivery.timeout.ms=500\nrequest.timeout.ms=500")
+    assert process.wait_for_exit() == 255 and "TimeoutException" in process.output()
     assert source.requests("offset-commit") == []
 
 
