@@ -135,12 +135,17 @@ class MissingRecords {
     if (compacted_ && record.key) last_of_key_[digest(*record.key)] = {record.offset, record.timestamp_ms};
     ++unmatched_[digest(record)];
     first_timestamp_ms_ = std::min(first_timestamp_ms_, record.timestamp_ms);
+    first_offset_ = std::min(first_offset_, record.offset);
   }
 
   void add_stored(const admin::Record& record) {
-    take_unmatched(record);
+    const bool also_saved = take_unmatched(record);
     const auto last = record.key ? last_of_key_.find(digest(*record.key)) : last_of_key_.end();
-    if (last != last_of_key_.end() && last->second.timestamp_ms < record.timestamp_ms) last_of_key_.erase(last);
+    if (last == last_of_key_.end() || record.timestamp_ms < last->second.timestamp_ms) return;
+
+    // Many records share a millisecond. One that took the place of the saved records was written after them.
+    const bool written_later = !also_saved && record.offset >= first_offset_;
+    if (written_later || record.timestamp_ms > last->second.timestamp_ms) last_of_key_.erase(last);
   }
 
   // In a compacted topic, a record that a later one has superseded is not missing: it would become the key's value.
@@ -195,6 +200,7 @@ class MissingRecords {
   std::map<Digest, size_t> unmatched_;
   std::map<Digest, Last> last_of_key_;  // the last saved record of each key, unless the partition has a later one
   int64_t first_timestamp_ms_ = INT64_MAX;
+  Offset first_offset_ = INT64_MAX;
 };
 
 Done for_each_missing_record(Tool& tool, const SavedRecords& saved, const std::function<Done(admin::Record)>& each) {

@@ -62,8 +62,9 @@ def prepare(cluster, stored, saved, *configs, first_saved=0):
         ("a=1@0", "b=2@1 c=3@2", "delete", 50, "2 3"),
         ("x=0@0 a=new@9 b=2@1", "a=old@0 b=1@1 b=2@1 c=3@2", "compact", 0, "3"),
         ("a=older@0", "a=old@1", "compact", 1, "old"),
+        ("a=older@0 b=new@0 c=1@0", "a=old@0 b=old@0 c=1@0 c=2@0", "compact", 1, "old 2"),
     ],
-    ids=["retried at another offset", "equal records", "beyond the end", "superseded keys", "older key"],
+    ids=["retried at another offset", "equal records", "beyond the end", "superseded keys", "older key", "same time"],
 )
 def test_replay_produces_each_missing_record_once(cluster, stored, saved, policy, first_saved, missing):
     topic, directory = prepare(cluster, stored, saved, f"cleanup.policy={policy}", first_saved=first_saved)
