@@ -16,6 +16,7 @@
 #include "core/kafka/storage_format/scala_order.h"
 #include "core/text/java_regex.h"
 #include "core/text/join.h"
+#include "core/text/text.h"
 #include "core/text/utf8.h"
 
 namespace kz::cmd {
@@ -122,6 +123,18 @@ Done check_listed_inputs(const admin::GroupOffsets& listed, const std::vector<To
   }
   if (missing.empty()) return {};
   return std::unexpected(illegal_argument("The reset plan has no offset for " + missing.begin()->text()));
+}
+
+// Apache's tool shifts a partition without a committed offset from where auto.offset.reset puts its consumer. With any
+// value but "latest", such a partition is an error here, because the log end would skip all of its records.
+admin::ResetTarget::Kind shift_kind(const Parsed& options) {
+  using Kind = admin::ResetTarget::Kind;
+  ClientConfig file(ClientKind::kAdmin);
+  if (!options.has("config-file") || !file.load(options.get("config-file"))) return Kind::kShiftOrFromEnd;
+
+  file.set_default("auto.offset.reset", "latest");
+  const std::string policy = file.take("auto.offset.reset");
+  return trim(policy) == "latest" ? Kind::kShiftOrFromEnd : Kind::kShift;
 }
 
 class StreamsReset {
@@ -246,7 +259,7 @@ class StreamsReset {
     using Kind = admin::ResetTarget::Kind;
     if (options_.has("to-latest")) return admin::ResetTarget{Kind::kLatest};
     if (options_.has("to-offset")) return admin::ResetTarget{Kind::kOffset, options_.number("to-offset")};
-    if (options_.has("shift-by")) return admin::ResetTarget{Kind::kShiftOrFromEnd, options_.number("shift-by")};
+    if (options_.has("shift-by")) return admin::ResetTarget{shift_kind(options_), options_.number("shift-by")};
     if (options_.has("to-datetime") || options_.has("by-duration")) {
       KZ_TRY(const int64_t timestamp, reset_time(options_));
       return admin::ResetTarget{Kind::kTimestamp, timestamp};

@@ -41,6 +41,16 @@ def test_a_streams_reset_plan_must_list_exactly_the_input_partitions(dev, topic,
     assert changelog in dev.tool(*reset, check=0).stdout
 
 
+def test_a_streams_shift_does_not_start_at_the_end_against_the_config_file(dev, topic, tmp_path):
+    dev.create_topic(topic)
+    dev.tool("produce", topic, input="a\nb\nc\n", check=0)
+    (file := tmp_path / "app.properties").write_text("auto.offset.reset=earliest\n")
+    reset = "streams-application-reset", "--application-id", topic, "--input-topics", topic, "--config-file", file
+    assert "no current committed offset" in dev.tool(*reset, "--shift-by", "1", check=1).stderr
+    dev.tool(*reset, "--to-earliest", check=0)
+    assert "Offset: 1\n" in dev.tool(*reset, "--shift-by", "1", check=0).stdout
+
+
 def test_a_negative_offset_in_a_reset_plan_does_not_rewind_the_group(dev, topic, tmp_path):
     dev.create_topic(topic)
     (tmp_path / "plan.csv").write_text(f"{topic},0,-1\n")
