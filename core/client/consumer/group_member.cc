@@ -179,7 +179,10 @@ void GroupMember::join() {
     request.protocol_type = "consumer";
     const std::vector<std::string> topics(topics_.begin(), topics_.end());
     for (Strategy s : config_.strategies) {
-      request.protocols.push_back({std::string(strategy_name(s)), member_metadata(s, topics, owned_, generation_)});
+      // A cooperative leader withholds a claimed partition until its owner revokes it and rejoins. An eager member has
+      // already revoked everything and would not rejoin, so it must claim nothing.
+      const auto& claimed = s == Strategy::kCooperativeSticky ? consuming_ : owned_;
+      request.protocols.push_back({std::string(strategy_name(s)), member_metadata(s, topics, claimed, generation_)});
     }
     // The response arrives only after all members have joined, which can take the whole rebalance timeout.
     SendOptions options;

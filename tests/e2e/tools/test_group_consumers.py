@@ -81,6 +81,27 @@ def test_a_slow_reader_gets_no_record_twice_in_a_rebalance(dev, topic, tmp_path,
 
 
 @pytest.mark.slow
+def test_all_partitions_are_assigned_if_a_cooperative_member_joins_an_eager_one(dev, topic, tmp_path):
+    dev.create_topic(topic, 4)
+    members = []
+
+    def partition_counts():
+        return [row[-1] for row in describe_group(dev, topic, "--members")]
+
+    def join(setting, counts):
+        command = member(dev, "console-consumer", topic, "--consumer-property", setting)
+        members.append(kzlib.Process(command, tmp_path / f"member-{len(members)}"))
+        kzlib.wait_for(f"members with {counts} partitions", lambda: partition_counts() == counts, 30)
+
+    try:
+        join("heartbeat.interval.ms=100", ["4"])  # the default strategies are range and cooperative-sticky
+        join("partition.assignment.strategy=org.apache.kafka.clients.consumer.CooperativeStickyAssignor", ["2", "2"])
+    finally:
+        for process in members:
+            process.stop(signal.SIGKILL)
+
+
+@pytest.mark.slow
 def test_a_leader_with_a_pattern_assigns_although_a_member_names_a_missing_topic(dev, topic, tmp_path):
     dev.create_topic(topic)
     members = []
