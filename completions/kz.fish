@@ -253,7 +253,7 @@ complete -c kz -n '__fish_seen_subcommand_from streams-application-reset' -l to-
 complete -c kz -n '__fish_seen_subcommand_from streams-application-reset' -l to-latest -d 'Reset input topics to the log end offset, which skips all unconsumed records'
 complete -c kz -n '__fish_seen_subcommand_from streams-application-reset' -l to-offset -x -a '(__kz_values)' -d 'Reset input topics to this offset'
 complete -c kz -n '__fish_seen_subcommand_from streams-application-reset' -l yes -d 'Do not ask for confirmation of destructive actions'
-complete -c kz -n '__fish_seen_subcommand_from streams-application-reset' -l zookeeper -d 'Ignored'
+complete -c kz -n '__fish_seen_subcommand_from streams-application-reset' -l zookeeper -x -a '(__kz_values)' -d 'Ignored'
 complete -c kafka-streams-application-reset -w 'kz streams-application-reset'
 complete -c kafka-streams-application-reset.sh -w 'kz streams-application-reset'
 complete -c kz -n __fish_use_subcommand -f -a console-producer -d 'Send lines from standard input to a topic'
