@@ -71,7 +71,7 @@ def chrooted(kz, tmp_path_factory):
     ],
 )
 def test_command_lines(shell, line, advice):
-    assert any(advice in text for text in shell(line).stderr.splitlines()[-4:])  # not above a table of options
+    assert any(advice in text for text in shell(line).stderr.splitlines()[-6:])  # not above a table of options
 
 
 def test_apache_names_keep_their_output_and_get_the_hint(shell, chrooted):

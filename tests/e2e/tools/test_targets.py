@@ -1,5 +1,6 @@
 """A tool that writes uses the address and the selection that it is given, or stops."""
 
+import csv
 import json
 import os
 import select
@@ -211,7 +212,8 @@ def test_a_reset_from_a_file_keeps_to_the_selected_partitions(dev, topic, tmp_pa
     dev.create_topic(topic, 2)
     (tmp_path / "plan.csv").write_text(f"{topic},0,0\n{topic},1,0\n")
     reset = ["consumer-groups", "--reset-offsets", "--group", topic, "--from-file", tmp_path / "plan.csv", "--execute"]
-    assert dev.tool(*reset, "--export", "--topic", f"{topic}:1", check=0).stdout.split() == [f"{topic},1,0"]
+    exported = dev.tool(*reset, "--export", "--topic", f"{topic}:1", check=0).stdout
+    assert list(csv.reader(exported.split())) == [[topic, "1", "0"]]
     assert "no partition that --topic selects" in dev.tool(*reset, "--topic", "other", check=1).stderr
 
 

@@ -125,7 +125,7 @@ def test_dry_run_rejects_impossible_changes(dev, topic, tmp_path):
         plan_file(tmp_path, topic, 0, 7),
         check=1,
     )
-    assert f"There is no partition {topic}-7" in p.stderr
+    assert f"Unable to find partition: {topic}-7" in p.stderr
     there = json.loads(dev.tool("log-dirs", "--describe", check=0).stdout.splitlines()[-1])["brokers"][0]["logDirs"][0][
         "logDir"
     ]
@@ -142,20 +142,15 @@ def test_dry_run_rejects_impossible_changes(dev, topic, tmp_path):
     )
 
 
+def test_a_reassignment_with_an_unknown_partition_starts_nothing(dev, topic, tmp_path):
+    dev.create_topic(topic)
+    plan = plan_file(tmp_path, topic, 0, 7, log_dirs=["/x"])
+    p = dev.tool("reassign-partitions", "--execute", "--reassignment-json-file", plan, check=1)
+    assert f"Unable to find partition: {topic}-7" in p.stderr and p.stdout == ""
+
+
 def test_reassignment_reports_partial_failure(dev, topic, tmp_path):
     dev.create_topic(topic)
-    p = dev.tool(
-        "reassign-partitions", "--execute", "--reassignment-json-file", plan_file(tmp_path, topic, 0, 7), check=1
-    )
-    assert f"{topic}-7" in p.stderr and "hint: the change was applied to the other 1 of 2 partitions" in p.stderr
-    p = dev.tool(
-        "reassign-partitions",
-        "--execute",
-        "--reassignment-json-file",
-        plan_file(tmp_path, topic, 0, 7, log_dirs=["/x"]),
-        check=1,
-    )
-    assert "log directories were not changed" in p.stderr
     plan = plan_file(tmp_path, topic, 0, log_dirs=["/elsewhere"])
     assert (
         "hint: /elsewhere: "
