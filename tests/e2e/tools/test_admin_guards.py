@@ -78,7 +78,9 @@ def test_an_election_through_zookeeper_fails_for_a_missing_partition(dev, topic,
 
 @pytest.mark.parametrize("error", ["COORDINATOR_LOAD_IN_PROGRESS", "COORDINATOR_NOT_AVAILABLE"])
 def test_listing_groups_waits_for_a_coordinator(faulty, error):
-    faulty.tool("consumer-groups", "--reset-offsets", "--group", "g", "--topic", "t", "--to-latest", "--execute", check=0)
+    faulty.tool(
+        "consumer-groups", "--reset-offsets", "--group", "g", "--topic", "t", "--to-latest", "--execute", check=0
+    )
     faulty.do(f"fault add --api listgroups --error {error} --times 2")
     assert faulty.tool("kafka-consumer-groups.sh", "--list", check=0).stdout == "g\n"
 
