@@ -290,7 +290,7 @@ def normalized(text):
     text = re.sub(r"(?m)^ZooKeeper CLI version: .*$", "VERSION", text)
     text = text.replace("(CONNECTING) 0] ", "(CONNECTED) 0] ")  # the first prompt races with the connection
     text = re.sub(r"(?m)^hint: .*\n", "", text)  # only kz prints hints
-    return text.replace("\r", "")
+    return text.replace(" \r", "").replace("\r", "")  # JLine wraps its echo at column 80 with a blank
 
 
 def without_events(text):
@@ -521,7 +521,7 @@ def test_config_and_reconfig(kz, kind, tmp_path):
         )  # fmt: skip
         shown = normalized(without_events(p.stdout))
         for name, port in (("CLIENT", server.port), ("QUORUM", ports[0]), ("ELECTION", ports[1])):
-            shown = shown.replace(f":{port}", f":{name}")
+            shown = re.sub(f"(?<=[:;]){port}", name, shown)
         out.append(shown)
     assert out[1] == out[0]
     assert "Committed new configuration:" in out[1] and "No quorum of new config" in out[1]
