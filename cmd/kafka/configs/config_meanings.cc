@@ -16,6 +16,7 @@ constexpr ClientKeyMeaning kClientMeanings[] = {
     {"reconnect.backoff.max.ms",
      "Maximum delay before reconnecting to a broker. The delay doubles after each failure."},
     {"retry.backoff.ms", "Delay before retrying a failed request."},
+    {"retry.backoff.max.ms", "Maximum delay before retrying a failed batch. The delay doubles after each failure."},
     {"request.timeout.ms", "Time to wait for a response before retrying or failing the request."},
     {"socket.connection.setup.timeout.ms", "Initial timeout for establishing a connection."},
     {"socket.connection.setup.timeout.max.ms",
