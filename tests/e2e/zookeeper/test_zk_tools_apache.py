@@ -327,7 +327,8 @@ def test_stop_without_a_server_and_unknown_commands(kz, tmp_path):
         p = run(kz, "zk-server", "stop", config, env=env)
         assert (p.returncode, p.stdout, p.stderr) == (status, out, f"{err}Using config: {config}\n"), env
     usage = " [--config <conf-dir>] {start|start-foreground|stop|version|restart|status|print-cmd}\n"
-    assert run(kz, "zk-server", "nonsense", config, check=0).stderr.split("hint: ")[0].endswith(usage)
+    for name, status in ("zkServer.sh", 0), ("zk-server", 1):  # Apache's script exits with 0
+        assert run(kz, name, "nonsense", config, check=status).stderr.split("hint: ")[0].endswith(usage)
 
 
 def test_initialize(kz, tmp_path):
