@@ -19,7 +19,7 @@ COMMANDS = {
     "topics --describe -o json": "\n]\n",
     "get-offsets": "\nlarge:9999:0\n",
     "get-offsets -o json": "\n]\n",
-    "log-dirs --describe": "]}]}]}\n",
+    "log-dirs --describe": '],"version":1}\n',
     "log-dirs --describe -o json": "\n]\n",
     "status -o json": '"problems"',
 }
