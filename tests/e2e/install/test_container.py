@@ -522,7 +522,7 @@ def test_every_command_drops_root_before_it_opens_a_file(box):
     node.run(f"strace --follow-forks --seccomp-bpf {calls} --output=/trace sh /all", user=0)
     as_root, opened, dropped = set(), set(), 0
     for pid, call in re.findall(r"^(\d+) +(.*)", (node.root / "trace").read_text(), re.M):
-        if call.startswith('execve("/kz-bin/'):
+        if re.match('execve."/kz-bin/(?!bash")', call):  # `env` tries every directory of PATH for bash
             as_root.add(pid)
         elif call.startswith("setresuid(1000, 1000, 1000"):
             as_root.remove(pid)
