@@ -91,6 +91,22 @@ zab::PeerOptions peer_options(const ServerContext& context, const zk::DataTree& 
   return peer;
 }
 
+// Handles the result of writing the configuration `next`. A server must not restart with outdated members, so a
+// failure is fatal if they have changed. The first leader only assigns a version, and zoo.cfg is often read-only.
+bool can_continue_after(const Status& written, ServerContext& context, const zk::QuorumConfig& current,
+                        const zk::QuorumConfig& next) {
+  if (written) return true;
+  const std::string why = fmt::format("cannot write the dynamic configuration of {}: {}", context.options.config_file,
+                                      error_text(written.error()));
+  if (next.same_members(current)) {
+    context.logger.error("{}; make the file and its directory writable, or a reconfiguration will stop this server",
+                         why);
+    return true;
+  }
+  context.fatal(why);
+  return false;
+}
+
 const char* state_name(election::ServerState state) {
   static constexpr std::array kNames{"LOOKING", "FOLLOWING", "LEADING", "OBSERVING"};
   return kNames.at(static_cast<size_t>(state));
@@ -382,10 +398,7 @@ void QuorumZooKeeperServer::execute(zab::SeenConfig& e) {
   // If the proposal was abandoned, remove its file.
   const Status written = e.config.version > context_.config.quorum.version ? config_files_.write_next(e.config)
                                                                            : config_files_.remove_next();
-  if (!written) {
-    return context_.fatal(
-        fmt::format("cannot write {}.dynamic.next: {}", context_.options.config_file, error_text(written.error())));
-  }
+  if (!can_continue_after(written, context_, context_.config.quorum, e.config)) return;
   election_port_->set_config(context_.config.quorum, e.config);
 }
 
@@ -397,10 +410,7 @@ void QuorumZooKeeperServer::execute(zab::CommitConfig& e) {
                        now.voters().size(), now.observers().size());
   const auto self = now.servers.find(context_.options.server_id);
   const bool names_client = self != now.servers.end() && self->second.client;
-  if (const Status written = config_files_.write(now, names_client); !written) {
-    return context_.fatal(fmt::format("cannot write the dynamic configuration of {}: {}", context_.options.config_file,
-                                      error_text(written.error())));
-  }
+  if (!can_continue_after(config_files_.write(now, names_client), context_, before, now)) return;
   if (driver_.peer().last_seen().version == now.version) {
     if (const Status gone = config_files_.remove_next(); !gone) {
       context_.logger.warn("Cannot remove {}.dynamic.next: {}", context_.options.config_file, error_text(gone.error()));

@@ -81,6 +81,21 @@ def test_a_private_config_file_stays_private(kz, tmp_path, request):
                 assert bool(file.stat().st_mode & 0o044) == public, file
 
 
+@pytest.mark.parametrize("blocked", [".tmp", ".dynamic.next.tmp"], ids=["mounted file", "read-only directory"])
+def test_an_ensemble_that_cannot_write_its_unchanged_configuration_serves(kz, tmp_path, blocked):
+    with Dynamic(kz, tmp_path, {1: "kz", 2: "kz"}) as e:
+        for m in e.members.values():
+            pathlib.Path(f"{m.config}{blocked}", "file").mkdir(parents=True)  # permissions would not stop root
+        for _ in range(2):
+            e.start().wait_serving()
+            c = zklib.client(e.addresses)
+            c.create("/n", sequence=True)
+            close(c)
+            for m in e.members.values():
+                m.process.assert_alive()
+                m.stop()
+
+
 def test_add_and_remove_a_server_under_load(three):
     load = ZkLoad(three.addresses, writers=1, pause=0)
     admin = administrator(three.addresses)
