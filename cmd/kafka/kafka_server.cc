@@ -360,7 +360,8 @@ int stop(const Invocation& invocation, const Parsed&) {
                  argument.c_str());
     return 1;
   }
-  return signal_servers("kafka", find_servers("kafka.Kafka", {"kafka-server-start"}), process_variable("SIGNAL"));
+  // The spaces exclude classes such as com.example.kafka.KafkaApplication.
+  return signal_servers("kafka", find_servers(" kafka.Kafka ", {"kafka-server-start"}), process_variable("SIGNAL"));
 }
 
 }  // namespace

@@ -231,6 +231,18 @@ def isolated():
     processes.close()
 
 
+def test_the_stop_script_spares_a_program_with_a_similar_class(kz):
+    script = """
+        (exec -a "$PROGRAM" sleep 600) &
+        until pgrep -f '^java com' > /dev/null; do :; done
+        "$0" kafka-server-stop
+        kill -VTALRM $!; wait $!; echo $?
+    """
+    env = {"PROGRAM": "java com.example.kafka.KafkaApplication"}
+    done = kzlib.run(*namespaces.unshare("-p", "--mount-proc", "--kill-child"), "bash", "-c", script, kz, env=env)
+    assert done.stdout.splitlines() == ["No kafka server to stop", "154"]
+
+
 @pytest.mark.root
 def test_the_stop_script_succeeds_while_it_can_signal_a_broker(kz):
     # Without CAP_KILL, root cannot signal the process of another user.
