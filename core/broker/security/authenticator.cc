@@ -151,8 +151,7 @@ std::unique_ptr<sasl::Server> Authenticator::make_server(const ListenerSecurity:
       if (settings_->unsecured_tokens)
         return sasl::check_unsecured_token(token, *settings_->unsecured_tokens, frame_ms_);
       const std::string& url = settings_->issuer->keys_url;
-      const auto keys = credentials_.issuer_keys(url);
-      if (!keys) return failure("the keys of " + url + " could not be read yet");
+      const auto keys = credentials_.issuer_keys(url);  // token() has checked that they exist
       if (sasl::has_unknown_key_id(token, *keys)) credentials_.request_key_refresh(url);
       return sasl::check_token(token, *keys, settings_->issuer->rules, frame_ms_);
     });
@@ -214,6 +213,12 @@ Authenticator::Verdict Authenticator::authenticate(const kafka::RequestHeader& h
 
 Authenticator::Verdict Authenticator::token(const Slice& bytes, Now now) {
   if (!server_) return {Verdict::Kind::kWait, {}, {}, bytes};
+
+  // Close the connection without a response. Clients then connect again, but an authentication error is fatal to them.
+  const auto& issuer = settings_->issuer;
+  if (mechanism_->name == kOauthBearer && issuer && !credentials_.issuer_keys(issuer->keys_url))
+    return reject("the keys of " + issuer->keys_url + " could not be read yet");
+
   sasl::Step step = server_->step(bytes.text());
   return respond(std::move(step), sasl::Identity(server_->identity()), now);
 }

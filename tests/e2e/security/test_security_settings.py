@@ -486,6 +486,29 @@ def test_keys_and_tokens_come_from_a_provider_that_requires_http_1_1(kz, tmp_pat
         )  # a listener with a JWKS endpoint accepts only signed tokens
 
 
+def test_a_token_is_not_called_invalid_before_the_broker_has_the_keys(kz, tmp_path, zookeeper):
+    """Java's clients connect again after a disconnect, but give up after an authentication error."""
+    provider, port, secure = Provider(tmp_path), kzlib.free_port(), kzlib.free_port()
+    keys, provider.keys = provider.keys, "not yet"
+    message = f"n,,\1auth=Bearer {provider.token('carol')}\1\1".encode()
+    settings = (
+        SASL.format(port=port, other=secure)
+        + f"sasl.enabled.mechanisms=OAUTHBEARER\nsasl.oauthbearer.jwks.endpoint.url={provider.url}\n"
+        "sasl.oauthbearer.expected.audience=kafka\n"
+    )
+
+    def log_in():
+        with secured.connect(secure) as c:
+            c.ask("SaslHandshake", 1, Mechanism="OAUTHBEARER")
+            return c.ask("SaslAuthenticate", 2, AuthBytes=message)
+
+    with running_broker(kz, broker_file(tmp_path, zookeeper, port, settings)):
+        assert log_in() is None
+        provider.keys = keys
+        response = kzlib.wait_for("a response to the token", log_in)
+        assert (response["ErrorCode"], response["AuthBytes"]) == (0, b"")
+
+
 def test_an_openssl_without_random_numbers_is_an_error_and_no_crash(kz, tmp_path):
     (tmp_path / "openssl.cnf").write_text("openssl_conf=main\n[main]\nrandom=generator\n[generator]\nrandom=none\n")
     client = secured.client_file(tmp_path / "client", "SSL")
