@@ -15,7 +15,8 @@ using kafka::ResourceType;
 
 namespace {
 
-constexpr int kUpdateTriesMax = 10;
+// There is no backoff, so an update may lose against each of the updates that other brokers have queued.
+constexpr int kUpdateTriesMax = 500;
 constexpr PatternType kStoredPatterns[] = {PatternType::kLiteral, PatternType::kPrefixed};
 
 AclSet deny_all() { return {{"User:*", "*", kafka::AclOperation::kAll, kafka::AclPermission::kDeny}}; }

@@ -1,6 +1,8 @@
 """TLS, SASL and ACLs with Debian's clients and kz's tools: which clients are authenticated and authorized, and what the
 broker logs."""
 
+import concurrent.futures
+import contextlib
 import re
 import ssl
 import uuid
@@ -159,6 +161,20 @@ def test_acl_changes_take_effect_without_a_restart(cluster, topic):
         for operation in READ, WRITE:
             secured.allow(admin, "alice", operation, TOPIC, topic[:4], prefixed=True)
     assert round_trip(cluster.at("SASL_PLAINTEXT"), topic, alice) == "hello"
+
+
+@pytest.mark.slow
+def test_brokers_that_change_the_same_acls_at_once_all_succeed(kz, tmp_path):
+    settings = "authorizer.class.name=kafka.security.authorizer.AclAuthorizer\nsuper.users=User:ANONYMOUS\n"
+    with contextlib.closing(Cluster(kz, tmp_path, extra=settings)) as cluster:
+
+        def add(number):
+            with secured.connect(cluster.brokers[number % 3].port) as admin:
+                for user in range(15):
+                    secured.allow(admin, f"user-{number}-{user}", READ, TOPIC, "shared")
+
+        with concurrent.futures.ThreadPoolExecutor(9) as pool:
+            list(pool.map(add, range(9)))
 
 
 def test_topic_name_cannot_forge_a_log_line(kz, tmp_path):
