@@ -187,8 +187,9 @@ Fallible<void> BrokerServer::Impl::check_listeners() {
 // Reads the dynamic broker configuration early, because listeners and inter-broker logins may depend on it. load()
 // reads all other configurations.
 Task<Fallible<void>> BrokerServer::Impl::complete_listeners() {
-  const bool logs_in = !peer_login_.mechanism.empty() || !control_login_.mechanism.empty();
-  if (!loaded_->config.password_encoder_secret && !logs_in) co_return Fallible<void>();
+  const auto logs_in = [](const broker::PeerLogin& login) { return login.tls || !login.mechanism.empty(); };
+  if (!loaded_->config.password_encoder_secret && !logs_in(peer_login_) && !logs_in(control_login_))
+    co_return Fallible<void>();
   const auto passwords = broker::ConfigPasswords::make(loaded_->config);
   for (const bool own : {false, true}) {
     const std::string path = zkpath::config("brokers", own ? std::to_string(id_) : zkpath::kDefaultEntity);

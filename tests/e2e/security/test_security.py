@@ -403,6 +403,30 @@ def test_listener_key_store_can_be_configured_only_in_zookeeper(kz, tmp_path):
         cluster.close()
 
 
+@pytest.mark.slow
+def test_a_broker_starts_without_the_key_store_that_a_dynamic_change_has_replaced(kz, tmp_path):
+    authority, stores = secured.stores(tmp_path / "certs", "pem")
+    cluster = Cluster(
+        kz,
+        tmp_path,
+        implementations=("kz",),
+        extra_of=lambda b: f"listeners=SSL://localhost:{b.port}\nsecurity.inter.broker.protocol=SSL\n{stores}",
+    )
+    try:
+        broker = cluster.brokers[0]
+        kzlib.run(
+            kz, "configs", "--bootstrap-server", f"localhost:{broker.port}",
+            "--command-config", secured.client_file(tmp_path / "admin.properties", "SSL", authority),
+            "--alter", "--entity-type", "brokers", "--entity-name", broker.id, "--add-config",
+            f"listener.name.ssl.ssl.keystore.location={authority.issue('next', '/CN=broker', certs.HERE)}", check=0,
+        )  # fmt: skip
+        (authority.dir / "broker.pem").unlink()
+        broker.stop()
+        broker.start()
+    finally:
+        cluster.close()
+
+
 def test_brokers_use_renewed_certificates_between_each_other(kz, tmp_path):
     """One running broker renews its certificate with a new subject. The other restarts and authorizes only the new
     principal."""
