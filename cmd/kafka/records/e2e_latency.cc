@@ -149,7 +149,8 @@ class BlockingProducer {
   Done send(const client::ProducerRecord& record) {
     return session_.runtime().wait<Done>([&](auto done) {
       done_ = std::move(done);
-      failure_ ? complete() : producer_->send(record);
+      if (failure_) return complete();
+      producer_->send(record);
     });
   }
 

@@ -167,10 +167,8 @@ class MirrorTarget {
     record.headers = headers_;
     record.timestamp_ms = r.timestamp < 0 ? session_.runtime().executor().now().wall_ms : r.timestamp;
 
-    // The producer does not buffer a record that it rejects. It reports that only later, after the rest of the chunk.
-    const size_t buffered_before = producer_->buffered_bytes();
-    producer_->send(record);
-    if (abort_on_failure_ && producer_->buffered_bytes() == buffered_before) failed_ = true;
+    // on_delivery() learns of a rejected record only after the rest of the chunk, which must not be sent.
+    if (!producer_->send(record) && abort_on_failure_) failed_ = true;
   }
 
   void on_delivery(const client::Delivery& d) {

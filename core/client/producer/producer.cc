@@ -103,7 +103,7 @@ bool Producer::refresh(Topic& t) {
   return t.partition_count > 0;
 }
 
-void Producer::send(const ProducerRecord& record) {
+bool Producer::send(const ProducerRecord& record) {
   Topic& t = topic(record.topic);
   ++outstanding_;
   const size_t size = kafka::BatchBuilder::size_upper_bound(record.key, record.value, record.headers);
@@ -113,12 +113,13 @@ void Producer::send(const ProducerRecord& record) {
         t.name, -1, {info}, ErrorCode::kMessageTooLarge, "org.apache.kafka.common.errors.RecordTooLargeException",
         "The message is " + std::to_string(size) + " bytes when serialized which is larger than " +
             std::to_string(config_.max_request_size) + ", which is the value of the max.request.size configuration.");
-    return;
+    return false;
   }
   if (aborting_) {
-    return fail_records(t.name, -1, {info}, ErrorCode::kUnknownServerError, "org.apache.kafka.common.KafkaException",
-                        "Cannot perform send because at least one previous transactional or idempotent request has "
-                        "failed with errors.");
+    fail_records(t.name, -1, {info}, ErrorCode::kUnknownServerError, "org.apache.kafka.common.KafkaException",
+                 "Cannot perform send because at least one previous transactional or idempotent request has "
+                 "failed with errors.");
+    return false;
   }
   if (t.waiting.empty() && refresh(t)) return append(t, record);
   // The last metadata had an error for the topic. The next one decides whether the record fails.
@@ -137,6 +138,7 @@ void Producer::send(const ProducerRecord& record) {
   buffered_bytes_ += size;
   arm(w.deadline);
   t.waiting.push_back(std::move(w));
+  return true;
 }
 
 // Returns true if the partition has an open batch with room for a record whose size_upper_bound() is `size`.
@@ -162,7 +164,7 @@ int32_t Producer::sticky_partition(Topic& t, size_t size) {
   return t.sticky.partition(t.available, t.partition_count, client_.rng());
 }
 
-void Producer::append(Topic& t, const ProducerRecord& record) {
+bool Producer::append(Topic& t, const ProducerRecord& record) {
   const DeliveredRecord info = delivered_record(record);
   const size_t size = kafka::BatchBuilder::size_upper_bound(record.key, record.value, record.headers);
   const bool sticky = !record.partition && (!record.key || config_.ignore_keys);
@@ -175,7 +177,7 @@ void Producer::append(Topic& t, const ProducerRecord& record) {
                  "Partition " + std::to_string(index) + " of topic " + t.name + " with partition count " +
                      std::to_string(t.partition_count) + " is not present in metadata after " +
                      std::to_string(config_.max_block_ms) + " ms.");
-    return;
+    return false;
   }
   Partition& p = *t.partitions[static_cast<size_t>(index)];
   const auto limit = static_cast<size_t>(config_.batch_size);
@@ -200,6 +202,7 @@ void Producer::append(Topic& t, const ProducerRecord& record) {
   buffered_bytes_ += size;
   if (batch.builder->uncompressed_size() >= limit) close_last_batch(p);
   if (!lingers()) schedule_pump();
+  return true;
 }
 
 void Producer::release_waiting() {

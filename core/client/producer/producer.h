@@ -84,8 +84,9 @@ class Producer {
   Producer& operator=(const Producer&) = delete;
 
   void set_listener(Listener listener) { listener_ = std::move(listener); }
-  // Never blocks. The caller applies back-pressure by checking buffered_bytes().
-  void send(const ProducerRecord& record);
+  // Never blocks. The caller applies back-pressure by checking buffered_bytes(). Returns false if the record is
+  // rejected at once, for example as too large. The listener hears of that too, but only after this call has returned.
+  bool send(const ProducerRecord& record);
   // Bytes of records not yet delivered, in batches or waiting for metadata.
   size_t buffered_bytes() const { return buffered_bytes_; }
   // The listener is called whenever buffered_bytes() decreases.
@@ -157,7 +158,7 @@ class Producer {
 
   Topic& topic(std::string_view name);
   bool refresh(Topic& t);
-  void append(Topic& t, const ProducerRecord& record);
+  bool append(Topic& t, const ProducerRecord& record);
   int32_t sticky_partition(Topic& t, size_t size);
   bool has_room(const Partition& p, size_t size) const;
   void close_last_batch(Partition& p);
