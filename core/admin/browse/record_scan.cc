@@ -234,6 +234,7 @@ Task<void> RecordScan::Impl::resume_left_out() {
   ListOffsetsOptions log_start_lookup{waiting, offset_spec::kEarliest};
   const ByPartition<int64_t> log_starts = co_await list_offsets(client_, std::move(log_start_lookup));
   const ByPartition<int64_t> starts = co_await list_offsets(client_, std::move(start_lookup));
+  const size_t buffer_bytes = options_.buffer_bytes / (partitions_.size() + left_out_.size());
   for (const auto& [tp, first] : starts) {
     const auto log_start = log_starts.find(tp), end = ends.find(tp);
     if (!first || end == ends.end() || !end->second || log_start == log_starts.end() || !log_start->second) continue;
@@ -243,7 +244,7 @@ Task<void> RecordScan::Impl::resume_left_out() {
     left_out_.erase(tp.partition);
     left_out_start_.erase(tp.partition);
     left_out_cursor_.erase(tp.partition);
-    partitions_.emplace_back(tp, Direction::kForward, from, from, options_.buffer_bytes / topic_partitions().size());
+    partitions_.emplace_back(tp, Direction::kForward, from, from, buffer_bytes);
     fetcher_.invalidate(tp.topic);
   }
 }
