@@ -90,12 +90,14 @@ def test_a_watcher_that_never_reads_loses_its_connection(server):
         assert c.call("addWatch", buf("/") + i32(1))[2] == 0
     for _ in range(1200):
         assert writer.call("multi", multi(*[set_data(path)] * 10))[2] == 0
+        stalled.send("ping", xid=-2)  # on a slow network, its session would otherwise expire first
         reading.ping()
         assert len(reading.take_events()) == 10
     assert peak_mb(server) - before < 200
     assert "read faster or set fewer watches" in server.process.output()
     with pytest.raises(Closed):
-        stalled.ping()
+        while True:
+            stalled.reply()
 
 
 def test_connections_closed_with_unread_responses_release_their_memory(server):
