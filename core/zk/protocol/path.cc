@@ -2,21 +2,20 @@
 
 #include <cstdint>
 
+#include "core/text/utf8.h"
+
 namespace kz::zk {
 namespace {
 
 // Decodes the code point at `i` and advances `i`. Returns 0xfffd, which paths may not contain, for invalid UTF-8.
 uint32_t next_char(std::string_view s, size_t& i) {
-  const auto byte = [&](size_t at) { return static_cast<uint8_t>(s[at]); };
-  const uint8_t first = byte(i++);
+  const auto first = static_cast<uint8_t>(s[i++]);
   if (first < 0x80) return first;
-  const int more = first >= 0xc2 && first < 0xe0 ? 1 : first >= 0xe0 && first < 0xf0 ? 2 : first < 0xf5 ? 3 : 0;
-  if (first < 0xc2 || more == 0) return 0xfffd;
-  uint32_t c = first & (0x3fu >> more);
-  for (int k = 0; k < more; ++k) {
-    if (i >= s.size() || (byte(i) & 0xc0) != 0x80) return 0xfffd;
-    c = (c << 6) | (byte(i++) & 0x3f);
-  }
+
+  const size_t size = utf8_sequence_size(s.substr(i - 1));
+  if (size == 0) return 0xfffd;
+  uint32_t c = first & (0x7fu >> size);
+  for (size_t k = 1; k < size; ++k) c = (c << 6) | (static_cast<uint8_t>(s[i++]) & 0x3fu);
   return c;
 }
 

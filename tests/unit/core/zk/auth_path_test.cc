@@ -73,6 +73,14 @@ TEST_CASE("a certificate subject becomes an x509 id and may be the super user") 
   CHECK_FALSE(auth.fix_up({{kPermRead, {"x509", "no name"}}}, alice, room));
 }
 
+TEST_CASE("a path with an overlong UTF-8 sequence is invalid") {
+  for (const char* path : {"/a\xc1\x81", "/a\xe0\x81\x81", "/a\xf0\x80\x81\x81", "/a\xe0\x80\xafz", "/a\xe0\x9f\xbf"}) {
+    CAPTURE(hex(path));
+    CHECK(path_problem(path) == "invalid character");
+  }
+  CHECK(path_valid("/\xdf\xbf/\xe0\xa0\x80"));  // U+07FF and U+0800
+}
+
 TEST_CASE("ACL checks honor permissions, ids, super users and skipACL") {
   const ZooConfig config =
       config_of("DigestAuthenticationProvider.superDigest=" + Authenticator::digest_id("super:x") + "\n");
