@@ -54,6 +54,11 @@ KeeperCode Authenticator::authenticate(std::string_view scheme, const NullableBy
     return KeeperCode::kOk;
   }
   if (scheme == "ip") return KeeperCode::kOk;  // every connection already has its ip id
+  if (scheme == "x509") {
+    // The TLS handshake has already added the id, if the client has a certificate. The packet's data is ignored.
+    const bool certified = std::ranges::find(ids, scheme, &Id::scheme) != ids.end();
+    return certified ? KeeperCode::kOk : KeeperCode::kAuthFailed;
+  }
   if (scheme == "ensemble") {
     if (!auth || auth->empty() || ensemble_names_.empty()) return KeeperCode::kOk;
     const bool known = std::find(ensemble_names_.begin(), ensemble_names_.end(), auth->text()) != ensemble_names_.end();

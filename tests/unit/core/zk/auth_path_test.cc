@@ -73,6 +73,15 @@ TEST_CASE("a certificate subject becomes an x509 id and may be the super user") 
   CHECK_FALSE(auth.fix_up({{kPermRead, {"x509", "no name"}}}, alice, room));
 }
 
+TEST_CASE("addAuth with x509 succeeds only with a certificate, and adds no id") {
+  const Authenticator auth(config_of("secureClientPort=2281\nX509AuthenticationProvider.superUser=CN=boss\n"));
+  Ids ids;
+  CHECK(auth.authenticate("x509", bytes("CN=boss"), ids) == KeeperCode::kAuthFailed);
+  auth.add_certificate("CN=alice", ids);
+  CHECK(auth.authenticate("x509", bytes("CN=boss"), ids) == KeeperCode::kOk);
+  CHECK(ids == Ids{{"x509", "CN=alice"}});
+}
+
 TEST_CASE("a path with an overlong UTF-8 sequence is invalid") {
   for (const char* path : {"/a\xc1\x81", "/a\xe0\x81\x81", "/a\xf0\x80\x81\x81", "/a\xe0\x80\xafz", "/a\xe0\x9f\xbf"}) {
     CAPTURE(hex(path));
