@@ -9,7 +9,6 @@
 namespace kz::zk {
 namespace {
 
-constexpr size_t kEarlyFramesMax = 64;  // requests that wait for the session or for a GSSAPI step
 constexpr RequestHeader kCreateSessionHeader{0, static_cast<int32_t>(OpCode::kCreateSession)};
 
 // As in Request.isValid. createSession and deleteContainer are internal, so they are invalid from a client. So is
@@ -107,11 +106,7 @@ void Pipeline::on_frame(ConnId conn, Slice frame, Now now, Effects& out) {
 
   if (c->state == ServerCnxn::State::kClosing) return;  // ignore requests after closeSession
 
-  // Until the session is established, or while a GSSAPI step runs, frames wait in `early` for process_early().
-  if (c->state == ServerCnxn::State::kConnecting || c->gssapi_xid) {
-    if (c->early.size() >= kEarlyFramesMax) return cnxns_.drop(*c, out);
-    return c->early.push_back(std::move(frame));
-  }
+  if (c->authenticating()) return c->early.push_back(std::move(frame));
 
   if (c->state == ServerCnxn::State::kNew) {
     connect(*c, frame, now, out);
@@ -127,13 +122,12 @@ void Pipeline::on_gssapi_step(ConnId conn, sasl::GssapiStep step, Now now, Effec
   if (!c || !c->gssapi_xid) return;
   authentication_.on_gssapi_step(*c, std::move(step), out);
   process_early(conn, now, out);
-  if (c = cnxns_.find(conn); c) cnxns_.resume_if_room(*c, out);
 }
 
-// Processes the requests that the client sent without waiting for a response. Any of them may close the connection.
+// Processes the requests that arrived although the connection was paused, and resumes it. Any of them may close it.
 void Pipeline::process_early(ConnId conn, Now now, Effects& out) {
   for (ServerCnxn* c = cnxns_.find(conn); c && c->state == ServerCnxn::State::kOpen; c = cnxns_.find(conn)) {
-    if (c->early.empty() || c->gssapi_xid) return;
+    if (c->early.empty() || c->authenticating()) return cnxns_.resume_if_room(*c, out);
     const Slice frame = std::move(c->early.front());
     c->early.erase(c->early.begin());
     request(*c, frame, now, out);
@@ -552,6 +546,8 @@ void Pipeline::connect(ServerCnxn& c, const Slice& frame, Now now, Effects& out)
 
   c.timeout_ms = std::clamp(request->timeout_ms, config_.min_session_timeout_ms, config_.max_session_timeout_ms);
   c.state = ServerCnxn::State::kConnecting;
+  // Java's Netty client sends all its waiting requests without awaiting the response. They stay in the socket.
+  cnxns_.pause(c, out);
   if (request->session_id != 0) return resume_session(c, *request, now, out);
 
   c.session = local ? sessions_.create_local(c.timeout_ms, now) : sessions_.create(c.timeout_ms, now);

@@ -127,7 +127,7 @@ void ServerCnxns::pause(ServerCnxn& c, Effects& out) {
 }
 
 void ServerCnxns::resume_if_room(ServerCnxn& c, Effects& out) {
-  if (!c.paused || c.gssapi_xid) return;
+  if (!c.paused || c.authenticating()) return;
   // A connection without outstanding requests resumes even if the server is full, because no later response would
   // resume it.
   if (!c.queue.empty() && too_many_outstanding()) return;

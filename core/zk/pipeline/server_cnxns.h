@@ -46,6 +46,8 @@ struct ServerCnxn {
   std::unique_ptr<DigestMd5Server> digest_md5;
   std::unique_ptr<sasl::GssapiExchange> gssapi;
   std::optional<int32_t> gssapi_xid;  // of the request whose step is in progress
+  // True while it waits for its session or for a GSSAPI step. It is paused for that time.
+  bool authenticating() const { return state == State::kConnecting || gssapi_xid.has_value(); }
   std::deque<QueuedRequest> queue;
   size_t held = 0;  // the number of its requests in the RequestThrottler
   bool idle() const { return queue.empty() && held == 0; }
@@ -56,7 +58,7 @@ struct ServerCnxn {
     size_t responded = 0;                 // actual size of the read responses
   } round;
   TimePoint touched;         // when the last frame arrived
-  std::vector<Slice> early;  // frames that wait for the session or for a GSSAPI step
+  std::vector<Slice> early;  // frames that the driver had already read when authenticating() paused it
   ConnectionStats stats;
 };
 

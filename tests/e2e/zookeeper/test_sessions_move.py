@@ -9,7 +9,8 @@ import pytest
 import kzlib
 from kzlib.zookeeper import zklib
 from kzlib.zookeeper.ensemble import Ensemble
-from kzlib.zookeeper.sessions import Raw, connect, text
+from kzlib.zookeeper.sessions import Raw, connect, connect_frame, text
+from kzlib.zookeeper.zkwire import ZkConnection, buf
 
 
 @pytest.fixture
@@ -47,6 +48,19 @@ def test_write_on_the_old_connection_is_rejected_after_a_session_moves(three):
     back.create(4, "/back")
     assert back.reply() == (4, 0)
     close(c)
+
+
+def test_requests_right_behind_the_connect_request_get_responses(three):
+    """Java's Netty client sends its waiting requests without awaiting the connect response."""
+    xids = range(1, 1001)
+    requests = b"".join(buf(struct.pack(">ii", xid, 3) + text("/") + b"\0") for xid in xids)
+    session = ()  # a new session on the first server, which the others resume
+    for member in three.members.values():
+        c = ZkConnection(member.port, connect=False)
+        c.socket.sendall(connect_frame(False, *session) + requests)
+        session = struct.unpack(">8xq4x16sx", c.read_frame())
+        assert [c.reply()[::2] for _ in xids] == [(xid, 0) for xid in xids]
+        c.close()
 
 
 def test_watches_move_with_their_client(three):

@@ -171,18 +171,14 @@ TEST_CASE("a write behind a sync is answered although another server's write had
   CHECK(f.s.inbox[c].frames.size() == 2);
 }
 
-TEST_CASE("a client that floods an unconfirmed session is disconnected") {
+TEST_CASE("a connection is paused until its session is confirmed, and loses no request") {
   LearnerFixture f;
-  const ConnId patient = f.connect();
-  const ConnId greedy = f.connect();
-  for (int32_t i = 1; i <= 64; ++i) {
-    for (const ConnId c : {patient, greedy}) f.s.request(c, i, OpCode::kExists, PathRequest{"/", false});
-  }
-  CHECK_FALSE(f.s.inbox[greedy].closed);
-  f.s.request(greedy, 65, OpCode::kExists, PathRequest{"/", false});
-  CHECK(f.s.inbox[greedy].closed);
+  const ConnId c = f.connect();
+  CHECK(f.s.inbox[c].paused);
+  for (int32_t i = 1; i <= 100; ++i) f.s.request(c, i, OpCode::kExists, PathRequest{"/", false});
   f.settle();
-  REQUIRE(f.s.inbox[patient].frames.size() == 65);
-  f.s.next(patient);
-  for (int32_t i = 1; i <= 64; ++i) CHECK(f.s.reply(patient)->header.xid == i);
+  CHECK_FALSE(f.s.inbox[c].paused);
+  REQUIRE(f.s.inbox[c].frames.size() == 101);
+  f.s.next(c);
+  for (int32_t i = 1; i <= 100; ++i) CHECK(f.s.reply(c)->header.xid == i);
 }
