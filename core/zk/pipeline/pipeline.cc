@@ -300,6 +300,9 @@ void Pipeline::process_orphan(const ThrottledRequest& held, Now now, Effects& ou
   }
   audit_.on_request(from.session, held.header.xid, op, body, from.auth, from.ip);
   write(0, from.session, from.auth, held.header, body, now, out);
+
+  // If the client has reconnected, the requests of its new connection are still in the throttler, behind this one.
+  if (ServerCnxn* c = cnxns_.of_session(from.session)) await_earlier_writes(*c, out);
 }
 
 void Pipeline::write(ConnId conn, SessionId session, const Ids& ids, const RequestHeader& header, const Slice& body,
@@ -308,7 +311,6 @@ void Pipeline::write(ConnId conn, SessionId session, const Ids& ids, const Reque
   if (broadcast_.assigns_zxids()) {
     return propose({session, header.xid, op, body, &ids, SessionTracker::kHere}, conn, now, out);
   }
-  if (op != OpCode::kCreateSession) forwarded_[session].push_back({header.xid, conn});
   broadcast_.forward({session, header.xid, op, body, ids, 0}, out);
 }
 
@@ -342,29 +344,13 @@ void Pipeline::on_committed(Zxid zxid, Now now, Effects& out) {
     Pending pending = std::move(pending_.front());
     pending_.pop_front();
     apply(pending, now, out);
+    if (ServerCnxn* c = pending.resumed == 0 ? nullptr : cnxns_.find(pending.resumed)) complete_request(*c, now, out);
   }
   if (ensemble_ && applied > 0) {
     metrics_.add(Basic::kCommitCommitProcReqQueued, applied);
     metrics_.add(Basic::kWriteCommitProcIssued, applied);
   }
   release_throttled(now, out);
-}
-
-ConnId Pipeline::take_forwarded(const TxnHeader& header, ConnId waiting) {
-  const auto found = forwarded_.find(header.client_id);
-  if (found == forwarded_.end()) return 0;
-  std::deque<Forwarded>& writes = found->second;
-
-  // Writes commit in the order in which they were forwarded, so those of closed connections come first.
-  const bool of_closed = writes.front().xid == header.cxid && !cnxns_.find(writes.front().conn);
-  if (of_closed) {
-    writes.pop_front();
-  } else if (const auto own = std::ranges::find(writes, waiting, &Forwarded::conn);
-             waiting != 0 && own != writes.end()) {
-    writes.erase(writes.begin(), own + 1);
-  }
-  if (writes.empty() || static_cast<OpCode>(header.type) == OpCode::kCloseSession) forwarded_.erase(found);
-  return of_closed ? 0 : waiting;
 }
 
 void Pipeline::on_committed_txn(const Txn& txn, Now now, Effects& out) {
@@ -381,15 +367,9 @@ void Pipeline::on_committed_txn(const Txn& txn, Now now, Effects& out) {
     return type == OpCode::kError || closes == (type == OpCode::kCloseSession);
   };
 
-  // Nobody waits for the createSession that upgrades a local session. A client that reconnects may count its xids from
-  // the start again, as kazoo does, so take_forwarded() rules out the writes of its earlier connections.
-  Pending pending{txn, 0};
-  if (type != OpCode::kCreateSession) {
-    pending.conn = take_forwarded(txn.header, c && own_write() ? c->id : 0);
-  } else if (c && c->state == ServerCnxn::State::kConnecting) {
-    pending.conn = c->id;
-  }
-
+  // Nobody waits for the createSession that upgrades a local session.
+  const bool awaited = c && (type == OpCode::kCreateSession ? c->state == ServerCnxn::State::kConnecting : own_write());
+  Pending pending{txn, awaited ? c->id : 0};
   apply(pending, now, out);
   release_throttled(now, out);
 }
@@ -492,7 +472,7 @@ void Pipeline::on_synced(SessionId session, int32_t cxid, Now now, Effects& out)
 
   const ConnId conn = c->id;
   const QueuedRequest entry = std::move(c->queue.front());
-  final_.reply_to_read(*c, entry, now, out);
+  if (!entry.barrier) final_.reply_to_read(*c, entry, now, out);
   if (!cnxns_.find(conn)) return;
   complete_request(*c, now, out);
   release_throttled(now, out);
@@ -586,6 +566,7 @@ void Pipeline::resume_session(ServerCnxn& c, const ConnectRequest& request, Now 
   // A learner must ask the leader whether a global session is still valid, and continues in on_revalidated().
   const bool decided_here =
       read_only_ || sessions_.is_local(c.session) || broadcast_.revalidate(c.session, c.timeout_ms, out);
+  if (!read_only_) await_earlier_writes(c, out);
   if (decided_here) {
     // touch() fails if the session is unknown or closing. Once this server (kHere) owns the session, a leader rejects
     // the writes that still arrive through the previous server with SessionMoved.
@@ -593,6 +574,27 @@ void Pipeline::resume_session(ServerCnxn& c, const ConnectRequest& request, Now 
     if (valid) sessions_.set_owner(c.session, SessionTracker::kHere);
     finish_session(c, valid, now, out);
   }
+}
+
+// Queues a barrier that stays until this server has applied the writes of the session's earlier connections. A client
+// reads to learn whether such a write took place, so the read must not overtake it. The barrier also keeps a learner
+// from taking its result for that of a new write with the same xid: kazoo restarts its xids on each connection.
+// The connect response and pings do not wait, so slow commits cannot cost the client its session.
+void Pipeline::await_earlier_writes(ServerCnxn& c, Effects& out) {
+  // This xid is negative and specific to the connection, so that no earlier sync of the session removes the barrier.
+  const auto xid = static_cast<int32_t>(static_cast<uint32_t>(c.id) | 0x8000'0000);
+
+  if (broadcast_.assigns_zxids()) {
+    const auto last = std::find_if(pending_.rbegin(), pending_.rend(),
+                                   [&](const Pending& one) { return one.txn.header.client_id == c.session; });
+    if (last == pending_.rend()) return;
+    last->resumed = c.id;
+  } else {
+    // A learner needs a sync, because it does not know what other servers have forwarded. The sync follows the
+    // revalidation, after which the leader rejects their writes with SessionMoved.
+    if (broadcast_.sync(c.session, xid, out)) return;
+  }
+  cnxns_.enqueue(c, {.header = {xid, static_cast<int32_t>(OpCode::kSync)}, .write = true, .barrier = true}, out);
 }
 
 void Pipeline::on_revalidated(SessionId session, bool valid, Now now, Effects& out) {

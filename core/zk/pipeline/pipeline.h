@@ -1,9 +1,9 @@
 // Pipeline processes client requests, like Apache's chain of request processors. It prepares a write (prep.h), passes
 // it to the Broadcast, applies it when committed, fires watches and responds. It uses no sockets, files, clocks or
 // threads; all output goes through Effects.
-// Ordering on each connection: responses are sent in request order, except that pings get an immediate response. A read
-// waits only for earlier writes on the same connection. A watch event is sent before the response to the write that
-// triggered it.
+// Ordering: responses are sent in request order, except that pings get an immediate response. A read waits for the
+// earlier writes of its session, also those from earlier connections. A watch event is sent before the response to the
+// write that triggered it.
 // Source: ZooKeeperServer, PrepRequestProcessor, FinalRequestProcessor, CommitProcessor, NIOServerCnxn @ 3.8.0.
 // Not thread-safe; the driver makes all calls on one reactor.
 #pragma once
@@ -97,12 +97,7 @@ class Pipeline {
   struct Pending {
     Txn txn;
     ConnId conn = 0;
-  };
-
-  // A client's write that this learner has sent to the leader. The connection may be closed by now, or be 0.
-  struct Forwarded {
-    int32_t xid = 0;
-    ConnId conn = 0;
+    ConnId resumed = 0;  // a later connection of the session, whose barrier this transaction removes
   };
 
   // ---- requests ----
@@ -115,9 +110,6 @@ class Pipeline {
   void write(ConnId conn, SessionId session, const Ids& ids, const RequestHeader& header, const Slice& body, Now now,
              Effects& out);
   void propose(const PrepRequest& request, ConnId conn, Now now, Effects& out);
-  // Forgets the forwarded write that has become this transaction. `waiting` is the connection that seems to wait for
-  // it, or 0. Returns `waiting`, or 0 if a closed connection has sent the write.
-  ConnId take_forwarded(const TxnHeader& header, ConnId waiting);
   void apply(Pending& pending, Now now, Effects& out);
   // Dequeues the completed request and runs the reads that waited for it.
   void complete_request(ServerCnxn& c, Now now, Effects& out);
@@ -125,6 +117,7 @@ class Pipeline {
   // ---- sessions ----
   void connect(ServerCnxn& c, const Slice& frame, Now now, Effects& out);
   void resume_session(ServerCnxn& c, const ConnectRequest& request, Now now, Effects& out);
+  void await_earlier_writes(ServerCnxn& c, Effects& out);
   void finish_session(ServerCnxn& c, bool valid, Now now, Effects& out);
   bool needs_global_session(OpCode op, const Slice& body) const;
   void upgrade_session(SessionId session, const Ids& ids, int32_t timeout_ms, Now now, Effects& out);
@@ -145,8 +138,7 @@ class Pipeline {
   FinalRequestProcessor final_{config_, database_, sessions_, auth_, cnxns_, metrics_};
   Audit audit_{config_};
   std::deque<Pending> pending_;
-  boost::unordered_flat_map<SessionId, std::deque<Forwarded>> forwarded_;  // learners only; not yet committed, in order
-  boost::unordered_flat_map<SessionId, int32_t> touched_;                  // learners only
+  boost::unordered_flat_map<SessionId, int32_t> touched_;  // learners only
   bool ensemble_ = config_.wants_quorum();
   std::string mode_ = "standalone";
   bool read_only_ = false;

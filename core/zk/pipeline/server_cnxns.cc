@@ -51,8 +51,9 @@ void ServerCnxns::forget(ServerCnxn& c) {
   while (!c.queue.empty()) {
     // The client will not get this response, which counts as a stale reply. A client does not wait for the response to
     // closeSession.
-    const bool closes = static_cast<OpCode>(dequeue(c).header.type) == OpCode::kCloseSession;
-    if (!closes && config_.request_stale_connection_check) metrics_.add(Counter::kStaleReplies);
+    const QueuedRequest entry = dequeue(c);
+    const bool awaited = !entry.barrier && static_cast<OpCode>(entry.header.type) != OpCode::kCloseSession;
+    if (awaited && config_.request_stale_connection_check) metrics_.add(Counter::kStaleReplies);
   }
   if (const auto it = per_ip_.find(c.stats.ip); it != per_ip_.end() && --it->second <= 0) per_ip_.erase(it);
   if (of_session(c.session) == &c) conn_of_session_.erase(c.session);

@@ -26,7 +26,8 @@ inline constexpr size_t kExpectedBytesMax = 4 << 20;
 struct QueuedRequest {
   RequestHeader header;
   bool write = false;
-  Slice frame;  // kept only for reads, and for a multi that may contain create2
+  bool barrier = false;  // stands for the writes of the session's earlier connections, and gets no response
+  Slice frame;           // kept only for reads, and for a multi that may contain create2
   TimePoint received;
   KeeperCode error = KeeperCode::kOk;  // if not kOk, the error to respond with
   int32_t large_bytes = 0;             // counted against largeRequestMaxBytes

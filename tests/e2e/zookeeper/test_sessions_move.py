@@ -1,6 +1,7 @@
 """Sessions in an ensemble: they move between servers with their watches, late writes on the old connection are
 rejected, and ephemeral, container and TTL znodes are deleted exactly once."""
 
+import signal
 import socket
 import struct
 
@@ -48,6 +49,25 @@ def test_write_on_the_old_connection_is_rejected_after_a_session_moves(three):
     back.create(4, "/back")
     assert back.reply() == (4, 0)
     close(c)
+
+
+def test_uncommitted_write_precedes_the_requests_on_the_next_server(kz, tmp_path):
+    with Ensemble(kz, tmp_path, {1: "kz", 2: "kz", 3: "kz"}, observers=[3]) as e:
+        leader = e.start().wait_serving()
+        follower = e[3 - leader]
+        old = Raw(e[leader].port)
+        follower.kill(signal.SIGSTOP)  # nothing commits
+        old.create(1, "/lock")
+        old.send(-2, 11)
+        assert old.reply() == (-2, 0)  # a ping does not wait, so the create has been proposed
+
+        new = Raw(e[3].port, old.session, old.password)
+        new.create(1, "/lock")  # the same xid, as kazoo uses it
+        new.send(2, 3, text("/lock") + b"\0")
+        new.send(-2, 11)
+        assert new.reply() == (-2, 0)
+        follower.kill(signal.SIGCONT)
+        assert [new.reply(), new.reply()] == [(1, -110), (2, 0)]  # NodeExists
 
 
 def test_requests_right_behind_the_connect_request_get_responses(three):

@@ -163,6 +163,18 @@ class Server {
     negotiated[conn] = response->timeout_ms;
     return conn;
   }
+  // Opens another connection for the session of `earlier`.
+  ConnId resume(ConnId earlier) {
+    const ConnId conn = open();
+    ConnectRequest q;
+    q.timeout_ms = negotiated[conn] = negotiated[earlier];
+    q.session_id = session[conn] = session[earlier];
+    const SessionPassword password = session_password(q.session_id);
+    q.password = Slice::copy_of(Bytes(password));
+    frame(conn, encode_connect_request(q).text().substr(4));
+    if (next(conn).empty()) throw std::runtime_error("no connect response");
+    return conn;
+  }
   // Advances in small steps, because the server treats a late tick as a process pause.
   void advance(int64_t by_ms) {
     while (by_ms > 0) {

@@ -122,6 +122,42 @@ TEST_CASE("a session moves to a new connection with its password, and the old on
   CHECK_FALSE(s.inbox[b].closed);
 }
 
+TEST_CASE("a read after a reconnection waits for the writes of its session, and for no others") {
+  Server s;
+  const ConnId writer = s.client();
+  const ConnId other = s.client();
+  s.auto_durable = false;
+  s.request(writer, 1, OpCode::kCreate, create("/a"));
+  s.request(writer, 2, OpCode::kCreate, create("/b"));
+  CHECK(s.code(s.resume(other), OpCode::kExists, PathRequest{"/a", false}) == KeeperCode::kNoNode);
+
+  const ConnId c = s.resume(s.resume(writer));
+  s.request(c, 1, OpCode::kExists, PathRequest{"/b", false});
+  s.request(c, 2, OpCode::kCreate, create("/b"));
+  s.run([&](Effects& out) { s.pipeline->on_durable(s.durable + 1, s.now, out); });
+  CHECK(s.inbox[c].frames.empty());
+  s.sync();
+  CHECK(err(s.reply(c)) == KeeperCode::kOk);
+  CHECK(err(s.reply(c)) == KeeperCode::kNodeExists);
+  CHECK(s.pipeline->connections().outstanding() == 0);
+}
+
+TEST_CASE("a read after a reconnection waits for a write that was still throttled") {
+  Server s("request_throttle_max_requests=2\nrequest_stale_connection_check=false\n");
+  const ConnId other = s.client();
+  const ConnId writer = s.client();
+  s.auto_durable = false;
+  s.request(other, 1, OpCode::kCreate, create("/a"));
+  s.request(other, 2, OpCode::kCreate, create("/b"));
+  s.request(writer, 1, OpCode::kCreate, create("/mine"));
+  s.run([&](Effects& out) { s.pipeline->on_closed(writer, s.now, out); });
+
+  const ConnId c = s.resume(writer);
+  s.request(c, 1, OpCode::kExists, PathRequest{"/mine", false});
+  s.sync();
+  CHECK(err(s.reply(c)) == KeeperCode::kOk);
+}
+
 TEST_CASE("recovered sessions get their full timeout and orphaned ephemeral nodes are deleted") {
   auto database = std::make_unique<Database>();
   database->apply({{7, 0, 1, 1, -10}, CreateSessionTxn{6000}, {}});

@@ -141,21 +141,39 @@ TEST_CASE("a late write of an earlier connection does not complete a sync with t
   CHECK(err(f.s.reply(c)) == KeeperCode::kOk);
 }
 
-TEST_CASE("a late write of an earlier connection does not complete a write with the same xid") {
+TEST_CASE("a resumed session on a learner waits for its earlier writes, and does not take their results") {
   LearnerFixture f;
-  const ConnId earlier = f.connect();
-  f.settle();
-  f.s.request(earlier, 1, OpCode::kCreate, create("/a"));
-  const SessionId session = f.leader.queue.front().session;
-  const ConnId c = f.connect(session);
-  f.s.run([&](Effects& out) { f.s.pipeline->on_revalidated(session, true, f.s.now, out); });
-  REQUIRE_FALSE(f.s.next(c).empty());
-  f.s.request(c, 1, OpCode::kCreate, create("/taken"));
+  const SessionId session = 7;
+  const auto resume = [&] {
+    const ConnId c = f.connect(session);
+    f.s.run([&](Effects& out) { f.s.pipeline->on_revalidated(session, true, f.s.now, out); });
+    REQUIRE_FALSE(f.s.next(c).empty());
+    return c;
+  };
+  SUBCASE("sent through this server, behind the barrier of the earlier connection") {
+    f.s.request(resume(), 1, OpCode::kCreate, create("/n1"));
+  }
+  SUBCASE("sent through another server") {
+    Effects unused;
+    f.leader.forward({session, 1, OpCode::kCreate, {}, {}, 0}, unused);
+  }
 
-  f.commit({session, 1, ++f.zxid, 1, 1}, CreateTxn{"/a", bytes(""), open_acl(), false, 1});
+  const ConnId c = resume();
+  f.s.request(c, kXidPing, OpCode::kPing);
+  CHECK(f.s.reply(c).value().header.xid == kXidPing);
+
+  f.s.request(c, 0, OpCode::kExists, PathRequest{"/n1", false});
+  f.s.request(c, 1, OpCode::kCreate, create("/n1"));
+  REQUIRE(f.leader.queue.back().write.has_value());
+  f.leader.queue.pop_back();  // the leader has yet to reject this one
+  CHECK(f.s.inbox[c].frames.empty());
+
+  f.settle();
+  CHECK(err(f.s.reply(c)) == KeeperCode::kOk);
   CHECK(f.s.inbox[c].frames.empty());
   f.commit({session, 1, ++f.zxid, 1, -1}, ErrorTxn{static_cast<int32_t>(KeeperCode::kNodeExists)});
   CHECK(err(f.s.reply(c)) == KeeperCode::kNodeExists);
+  CHECK(f.s.pipeline->connections().outstanding() == 0);
 }
 
 TEST_CASE("a write behind a sync is answered although another server's write had its xid") {
