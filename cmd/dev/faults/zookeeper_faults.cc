@@ -82,7 +82,8 @@ void ZooKeeperFaults::finish(zk::ServerCnxn& connection, Fault& fault) {
       return pipeline.connections().drop(connection, out);
     for (const Slice& bytes : fault.output) out.emplace_back(zk::Send{conn, bytes});
     if (!fault.rule.error) return;
-    // A busy client sends no pings, so a failed request must keep its session alive too.
+    // A busy client sends no pings, so a failed request must keep its connection and its session alive too.
+    connection.touched = now.mono;
     pipeline.sessions().touch(connection.session, connection.timeout_ms, now);
     if (pipeline.sessions().role() == zk::SessionTracker::Role::kLearner)
       pipeline.touch_for_observer(connection.session, connection.timeout_ms);

@@ -671,7 +671,7 @@ void Pipeline::expire_sessions(Now now, Effects& out) {
 }
 
 void Pipeline::on_tick(Now now, Effects& out) {
-  cnxns_.expire_sessionless(now, out);
+  cnxns_.expire_silent(now, out);
   release_throttled(now, out);
   expire_sessions(now, out);
   if (!broadcast_.assigns_zxids()) return;

@@ -27,8 +27,8 @@ void ServerCnxns::open(ConnId conn, std::string ip, uint16_t port, Now now, Effe
   c->stats.port = port;
   c->stats.established_ms = now.wall_ms;
   c->touched = now.mono;
+  schedule_check(*c, now.mono + ms(config_.session_less_timeout_ms));
   connections_.emplace(conn, std::move(c));
-  sessionless_.emplace_back(now.mono + ms(config_.session_less_timeout_ms), conn);
 }
 
 ServerCnxn* ServerCnxns::find(ConnId conn) const {
@@ -57,6 +57,7 @@ void ServerCnxns::forget(ServerCnxn& c) {
   }
   if (const auto it = per_ip_.find(c.stats.ip); it != per_ip_.end() && --it->second <= 0) per_ip_.erase(it);
   if (of_session(c.session) == &c) conn_of_session_.erase(c.session);
+  checks_.erase({c.check_at, c.id});
   connections_.erase(c.id);
 }
 
@@ -70,15 +71,31 @@ void ServerCnxns::close_all(Effects& out) {
   while (!connections_.empty()) forget(*connections_.begin()->second);
 }
 
-void ServerCnxns::expire_sessionless(Now now, Effects& out) {
-  while (!sessionless_.empty()) {
-    const auto [deadline, conn] = sessionless_.front();
-    ServerCnxn* c = find(conn);
-    const bool waiting = c && c->state == ServerCnxn::State::kNew;
-    if (waiting && deadline > now.mono) break;
-    sessionless_.pop_front();
-    if (waiting) metrics_.add(Counter::kSessionlessConnectionsExpired);
-    if (waiting) drop(*c, out);
+void ServerCnxns::schedule_check(ServerCnxn& c, TimePoint at) {
+  checks_.erase({c.check_at, c.id});
+  c.check_at = at;
+  checks_.emplace(at, c.id);
+}
+
+// A silent connection usually ends with its session. It does not if the client has resumed the session elsewhere.
+void ServerCnxns::expire_silent(Now now, Effects& out) {
+  while (deadline() <= now.mono) {
+    ServerCnxn& c = *find(checks_.begin()->second);
+
+    if (c.state != ServerCnxn::State::kNew) {
+      const TimePoint timeout_at = c.touched + ms(c.timeout_ms);
+      const bool was_overdue = std::exchange(c.overdue, timeout_at <= now.mono);
+      if (!c.overdue || !was_overdue) {
+        // Two more ticks let the session expire first, and let a server that was stalled read the waiting pings.
+        schedule_check(c, c.overdue ? now.mono + ms(2 * int64_t{config_.tick_time_ms}) : timeout_at);
+        continue;
+      }
+      log_.info("Closing a connection from /{}:{} (session 0x{:x}): nothing was read within its timeout of {} ms",
+                c.stats.ip, c.stats.port, static_cast<uint64_t>(c.session), c.timeout_ms);
+    }
+
+    metrics_.add(Counter::kSessionlessConnectionsExpired);  // Apache counts both kinds here
+    drop(c, out);
   }
 }
 

@@ -6,6 +6,7 @@
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <deque>
 #include <memory>
+#include <set>
 
 #include "core/base/log.h"
 #include "core/base/time.h"
@@ -59,6 +60,8 @@ struct ServerCnxn {
     size_t responded = 0;                 // actual size of the read responses
   } round;
   TimePoint touched;         // when the last frame arrived
+  TimePoint check_at;        // when expire_silent() next looks at it
+  bool overdue = false;      // at the last check, it had been silent for its session timeout
   std::vector<Slice> early;  // frames that the driver had already read when authenticating() paused it
   ConnectionStats stats;
 };
@@ -78,9 +81,10 @@ class ServerCnxns {
   void forget(ServerCnxn& c);
   void drop(ServerCnxn& c, Effects& out);
   void close_all(Effects& out);
-  // Closes the connections that sent no connect request in time. It is next due at deadline().
-  void expire_sessionless(Now now, Effects& out);
-  TimePoint deadline() const { return sessionless_.empty() ? TimePoint::max() : sessionless_.front().first; }
+  // Closes the connections that sent no connect request in time, or nothing for longer than their session timeout. It
+  // is next due at deadline().
+  void expire_silent(Now now, Effects& out);
+  TimePoint deadline() const { return checks_.empty() ? TimePoint::max() : checks_.begin()->first; }
 
   void send(ServerCnxn& c, Slice bytes, Effects& out);
   void send_event(ServerCnxn& c, const Slice& event, Effects& out);
@@ -106,12 +110,13 @@ class ServerCnxns {
 
  private:
   bool too_many_outstanding() const;
+  void schedule_check(ServerCnxn& c, TimePoint at);
 
   const ZooConfig& config_;
   Metrics& metrics_;
   boost::unordered_flat_map<ConnId, std::unique_ptr<ServerCnxn>> connections_;
   boost::unordered_flat_map<SessionId, ConnId> conn_of_session_;
-  std::deque<std::pair<TimePoint, ConnId>> sessionless_;  // connections by their deadline for the connect request
+  std::set<std::pair<TimePoint, ConnId>> checks_;  // all connections, by check_at
   boost::unordered_flat_map<std::string, int32_t> per_ip_;
   Watches watches_;
   ServerStats stats_;

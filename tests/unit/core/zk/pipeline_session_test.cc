@@ -95,6 +95,26 @@ TEST_CASE("a read from a session that moved to another server closes the connect
   CHECK(s.inbox[c].closed);
 }
 
+TEST_CASE("a silent connection is closed although its session lives on another server") {
+  Server s;
+  const ConnId abandoned = s.client(10000);
+  const ConnId active = s.client(10000);
+  for (int second = 1; second <= 30; ++second) {
+    s.pipeline->sessions().touch(s.session[abandoned], 10000, s.now);
+    s.request(active, kXidPing, OpCode::kPing);
+    s.advance(1000);
+    CHECK(s.inbox[abandoned].closed == (second >= 14));  // the timeout and two ticks
+  }
+  CHECK(s.pipeline->sessions().known(s.session[abandoned]));
+
+  // The silence during a stall of the server does not count.
+  s.now.mono = s.now.mono + ms(60000);
+  s.advance(1);
+  s.request(active, kXidPing, OpCode::kPing);
+  s.advance(5000);
+  CHECK_FALSE(s.inbox[active].closed);
+}
+
 TEST_CASE("a session moves to a new connection with its password, and the old one is closed") {
   Server s;
   const ConnId a = s.client(4000);
