@@ -29,6 +29,7 @@ struct ZkServerConnections::Impl : std::enable_shared_from_this<ZkServerConnecti
   Impl(Reactor& r, ZkConnectionHandler& h) : reactor(r), handler(h) {}
   void accepted(int fd, const Address& peer, const ZkListenOptions& options);
   void open_connection(SecuredSocket socket, const Address& peer, size_t frame_max);
+  void announce(const ZkConnection& c);
   std::shared_ptr<ZkConnection> find(ConnId conn) const;
   void unregister(ConnId conn);
   void close_after_send(const std::shared_ptr<ZkConnection>& c);
@@ -56,6 +57,7 @@ class ZkConnection final : public Connection {
       : Connection(reactor, socket.fd, id, options, std::move(socket.tls)), owner_(std::move(owner)) {}
   std::string peer_ip;
   uint16_t peer_port = 0;
+  std::string peer_subject;  // of the client's certificate, if it has one
 
   // Pausing a slow client stops its responses but not its watch events, so its output needs a hard limit.
   void fail_if_far_behind() {
@@ -191,10 +193,15 @@ void ZkServerConnections::Impl::open_connection(SecuredSocket socket, const Addr
   auto c = std::make_shared<ZkConnection>(reactor, std::move(socket), id, connection, weak_from_this());
   c->peer_ip = peer.ip();
   c->peer_port = peer.port();
+  c->peer_subject = subject;
   open.emplace(id, c);
-  handler.on_accept(id, c->peer_ip, peer.port());
-  if (secure) handler.on_secured(id, subject);
+  announce(*c);
   c->start();
+}
+
+void ZkServerConnections::Impl::announce(const ZkConnection& c) {
+  handler.on_accept(c.id(), c.peer_ip, c.peer_port);
+  if (c.secure()) handler.on_secured(c.id(), c.peer_subject);
 }
 
 ZkServerConnections::ZkServerConnections(Reactor& reactor, ZkConnectionHandler& handler)
@@ -222,6 +229,11 @@ void ZkServerConnections::adopt(int fd, size_t frame_max) {
   const Address peer = parse_numeric("127.0.0.1", 0).front();
   ++impl_->per_ip[peer.ip()];
   impl_->open_connection({fd, nullptr}, peer, frame_max);
+}
+
+void ZkServerConnections::announce_connections() {
+  const auto open = impl_->open;  // a copy, because the handler may close connections
+  for (const auto& [id, c] : open) impl_->announce(*c);
 }
 
 void ZkServerConnections::send(ConnId conn, Chain frames) {

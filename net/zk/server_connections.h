@@ -63,6 +63,8 @@ class ZkServerConnections {
   void stop_accepting();
   // Serves a connected, non-blocking socket of a client in this process, and takes ownership of it.
   void adopt(int fd, size_t frame_max);
+  // Repeats on_accept() and on_secured() for every open connection, for a handler that could not serve them before.
+  void announce_connections();
 
   // Sends frames that already include their length prefixes. Does nothing if the connection is closed.
   void send(ConnId conn, Chain frames);

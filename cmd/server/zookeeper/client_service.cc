@@ -143,6 +143,9 @@ void ClientService::start_serving(zk::Broadcast& broadcast, const Role& role) {
   if (role.propose_after) pipeline_->propose_after(*role.propose_after);
   accepts_sessions_ = role.accepts_sessions;
   step(&zk::Pipeline::start);
+
+  // stop_serving() has closed the previous pipeline's connections, so these were accepted since and have sent nothing.
+  if (link_) link_->announce_connections();
 }
 
 void ClientService::stop_serving() {
@@ -175,7 +178,7 @@ zk::ServerInfo ClientService::info(zk::InfoNeeds needs, std::string_view word) {
 void ClientService::on_accept(ConnId conn, const std::string& ip, uint16_t port) {
   step(&zk::Pipeline::on_open, conn, ip, port);
   if (pipeline_) return;
-  // No pipeline tracks this connection, so it needs its own timeout.
+  // No pipeline tracks this connection yet, so it needs its own timeout.
   context_.reactor.after(ms(context_.config.session_less_timeout_ms), lifetime_.guard([this, conn] {
     if (!tracks(conn)) link_->close(conn);
   }));
@@ -195,7 +198,7 @@ void ClientService::on_four_letter(ConnId conn, const std::string& word, const s
 }
 
 void ClientService::on_frame(ConnId conn, Slice frame) {
-  // There is no leader, or there was none when the client connected. The client must try another server.
+  // There is no leader. The client must try another server.
   if (ensemble_ && !tracks(conn)) {
     context_.monitoring.metrics().add(zk::Counter::kCnxnClosedWithoutZkServerRunning);
     return link_->close(conn);

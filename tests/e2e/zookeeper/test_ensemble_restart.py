@@ -11,6 +11,8 @@ import pytest
 import kzlib
 from kzlib.zookeeper import zklib
 from kzlib.zookeeper.ensemble import Ensemble
+from kzlib.zookeeper.sessions import connect_frame
+from kzlib.zookeeper.zkwire import ZkConnection
 
 
 @pytest.fixture
@@ -132,6 +134,22 @@ def test_member_with_a_gap_in_its_log_does_not_become_leader(three):
     assert "this server will not vote until a leader sends it a snapshot" in m.process.output()
     assert m.mode() == "follower"
     assert {"/before", "/lost", "/behind"} <= tree(m).keys()
+
+
+@pytest.mark.parametrize(
+    "three", [f"nio.sessionlessCnxnTimeout={kzlib.LONG_TIMEOUT_MS}\n"], indirect=True, ids=["long"]
+)
+def test_connections_from_before_an_election_are_served_after_it(three):
+    port = three.start(0)[0].port
+    kzlib.wait_for("the server to respond", lambda: "not currently serving" in kzlib.four_letter(port, "srvr"))
+    probe, client = ZkConnection(port, connect=False), ZkConnection(port, connect=False)
+    three.start(1).wait_serving()
+    client.socket.sendall(connect_frame(False))
+    assert client.read_frame()[8:16] != bytes(8)  # the session id
+    probe.socket.sendall(b"ruok")
+    assert probe.read_exactly(4) == b"imok"
+    client.close()
+    probe.close()
 
 
 @pytest.mark.parametrize("three", ["nio.sessionlessCnxnTimeout=500\n"], indirect=True, ids=["500 ms"])
