@@ -121,6 +121,7 @@ Result<ParsedPacket> parse_packet(const Slice& head, size_t limit) {
   // The auth ids follow the data: first their count (-1 means null), then two strings for each, the scheme and the id.
   // They are the identities of the client whose write a REQUEST forwards, and the leader checks ACLs against them.
   size_t at = 16 + (*data_length > 0 ? static_cast<size_t>(*data_length) : 0);
+  out.size_min = at + 4;
   const auto ids = length_at(bytes, at);
   if (!ids) return out;
   if (*ids < -1 || *ids > static_cast<int32_t>(kAuthIdsMax)) return fail(Errc::kMalformed, "quorum packet: ids", *ids);
@@ -139,7 +140,8 @@ Result<ParsedPacket> parse_packet(const Slice& head, size_t limit) {
           return fail(Errc::kMalformed, "quorum packet: id", *n);
         const size_t size = *n > 0 ? static_cast<size_t>(*n) : 0;
         if (at + 4 + size - auth_at > kAuthBytesMax) return fail(Errc::kTooLarge, "quorum packet: ids", *ids);
-        if (bytes.size() < at + 4 + size) return out;
+        out.size_min = at + 4 + size;
+        if (bytes.size() < out.size_min) return out;
         t = std::string(as_text(bytes.subspan(at + 4, size)));
         at += 4 + size;
       }

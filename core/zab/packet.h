@@ -54,6 +54,7 @@ void encode_to(Buffer& out, const QuorumPacket& packet);
 struct ParsedPacket {
   std::optional<QuorumPacket> packet;
   size_t consumed = 0;
+  size_t size_min = 0;  // without a packet: parsing fewer bytes than this cannot yield one
 };
 // Parses the first packet in `head`. Fails with kTooLarge if its data exceeds `limit` bytes or its auth ids are too
 // large, and with kMalformed for an unknown type or another invalid length. A data length below -1 counts as too large.

@@ -1,5 +1,6 @@
 #include "net/zk/learner_link.h"
 
+#include <cstring>
 #include <map>
 
 #include "core/base/failure.h"
@@ -21,8 +22,9 @@ const log::Logger& learner_log() {
 struct LearnerLink::Impl : std::enable_shared_from_this<LearnerLink::Impl> {
   struct Link {
     std::shared_ptr<Stream> stream;
-    std::string ip;   // the learner's address; empty for the connection to the leader
-    Slice remainder;  // an incomplete packet
+    std::string ip;         // the learner's address; empty for the connection to the leader
+    std::string remainder;  // an incomplete packet
+    size_t size_min = 0;    // of that packet
     bool snapshot = false;
     bool parsing = false;
   };
@@ -106,16 +108,19 @@ void LearnerLink::Impl::fail(ConnId id, Error why) {
 void LearnerLink::Impl::bytes(ConnId id, Bytes data) {
   auto it = links.find(id);
   if (it == links.end()) return;
-  Slice all;
-  const Slice& remainder = it->second.remainder;
-  if (remainder.empty()) {
-    all = Slice::copy_of(data);
-  } else {
-    all = Slice::allocate(remainder.size() + data.size());
-    std::memcpy(all.mutable_bytes().data(), remainder.data(), remainder.size());
-    std::memcpy(all.mutable_bytes().data() + remainder.size(), data.data(), data.size());
-    it->second.remainder = {};
+
+  // A large packet arrives in many reads. Copying it to a new slice after each would take quadratic time.
+  Link& link = it->second;
+  if (link.remainder.size() + data.size() < link.size_min) {
+    link.remainder.append(as_text(data));
+    return;
   }
+  Slice all = Slice::allocate(link.remainder.size() + data.size());
+  std::memcpy(all.mutable_bytes().data(), link.remainder.data(), link.remainder.size());
+  std::memcpy(all.mutable_bytes().data() + link.remainder.size(), data.data(), data.size());
+  std::string().swap(link.remainder);  // frees the memory
+  link.size_min = 0;
+
   while (!all.empty()) {
     it = links.find(id);
     if (it == links.end()) return;  // the handler closed the connection
@@ -135,12 +140,14 @@ void LearnerLink::Impl::bytes(ConnId id, Bytes data) {
                          tls ? kTlsToPlainPort : fmt::format("{} ({})", parsed.error().what, parsed.error().detail));
       return fail(id, parsed.error());
     }
-    if (!parsed->packet) break;
+    if (!parsed->packet) {
+      it->second.remainder = all.text();
+      it->second.size_min = parsed->size_min;
+      return;
+    }
     all = all.sub(parsed->consumed);
     handler.on_quorum_packet(id, std::move(*parsed->packet));
   }
-  it = links.find(id);
-  if (it != links.end()) it->second.remainder = std::move(all);
 }
 
 void LearnerLink::Impl::attempt() {

@@ -120,6 +120,18 @@ TEST_CASE("packets of all sizes arrive intact and in order in both directions") 
   CHECK(f.learner->packets[0] == "UPTODATE -1");
 }
 
+TEST_CASE("a large packet is not copied again after each read") {
+  constexpr size_t kSize = 96'000'000;
+  LearnerLinkOptions options;
+  options.packet_max = kSize;
+  LearnerLinkFixture f(options);
+  f.listen();
+  SocketClient client(f.port);
+  client.write(packet(PacketType::kProposal, 1, std::string(kSize, 'p')).text());
+  REQUIRE(f.until([&] { return f.leader->packets == std::vector<std::string>{"PROPOSAL 1 96000000"}; }));
+  CHECK(f.reactor.cpu_time() < ms(5000));
+}
+
 TEST_CASE("a packet may arrive one byte at a time") {
   LearnerLinkFixture f;
   f.listen();
