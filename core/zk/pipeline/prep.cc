@@ -402,12 +402,9 @@ Prep::PrepResult Prep::close_session(Context& c) {
 
   // The tree lacks the changes that are proposed but not yet applied. For a node with such a change, its latest
   // proposed state in `delta_` decides. For example, the session's node may have been deleted and created again by
-  // another session. The owner 0 marks a node that is not ephemeral.
+  // another session.
   std::erase_if(paths, [this](const std::string& path) { return delta_.has_changed(path); });
-  delta_.for_each([&](std::string_view path, const ChangeRecord& record) {
-    const bool owned = c.request.session != 0 && record.stat.ephemeral_owner == c.request.session;
-    if (owned && !record.deleted) paths.emplace_back(path);
-  });
+  for (std::string& path : delta_.ephemerals_of(c.request.session)) paths.push_back(std::move(path));
   std::ranges::sort(paths);
 
   // Record the deletions, so that later requests see them, and reject the session's further requests.

@@ -33,6 +33,24 @@ int64_t Delta::data_size_of(const ChangeRecord& record) const {
   return record.node->data_length();
 }
 
+std::vector<std::string> Delta::ephemerals_of(SessionId session) const {
+  std::vector<std::string> paths;
+  for (auto it = by_owner_.lower_bound({session, {}}); it != by_owner_.end() && it->first == session; ++it) {
+    paths.emplace_back(it->second);
+  }
+  return paths;
+}
+
+void Delta::add_owner(const Records::value_type& entry) {
+  const auto& [path, record] = entry;
+  if (!record.deleted && record.stat.ephemeral_owner != 0) by_owner_.emplace(record.stat.ephemeral_owner, path);
+}
+
+void Delta::remove_owner(const Records::value_type& entry) {
+  const auto& [path, record] = entry;
+  if (record.stat.ephemeral_owner != 0) by_owner_.erase({record.stat.ephemeral_owner, path});
+}
+
 void Delta::store(std::string_view key, ChangeRecord record, uint32_t old_digest) {
   auto it = records_.find(key);
   if (group_ != 0) {
@@ -46,8 +64,10 @@ void Delta::store(std::string_view key, ChangeRecord record, uint32_t old_digest
     it = records_.emplace(std::string(key), std::move(record)).first;
   } else {
     listed = it->second.zxid == zxid;
+    remove_owner(*it);
     it->second = std::move(record);
   }
+  add_owner(*it);
   if (!listed) order_.emplace_back(zxid, &*it);
 }
 
@@ -92,8 +112,10 @@ void Delta::rollback() {
   for (; !undo_.empty(); undo_.pop_back()) {
     Undo& undo = undo_.back();
     const auto it = records_.find(undo.path);
+    remove_owner(*it);
     if (undo.before) {
       it->second = std::move(*undo.before);
+      add_owner(*it);
     } else {
       records_.erase(it);
     }
@@ -106,7 +128,9 @@ void Delta::applied(Zxid zxid) {
     const auto [at, entry] = order_.front();
     order_.pop_front();
     // Keep the record if a later transaction changed the same node. It is removed when that transaction is applied.
-    if (entry->second.zxid == at) records_.erase(records_.find(entry->first));
+    if (entry->second.zxid != at) continue;
+    remove_owner(*entry);
+    records_.erase(records_.find(entry->first));
   }
 }
 

@@ -6,6 +6,7 @@
 #include <deque>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -52,11 +53,8 @@ class Delta {
   bool empty() const { return order_.empty(); }
   size_t size() const { return order_.size(); }  // the number of changes, not of nodes
   bool has_changed(std::string_view path) const { return records_.contains(path); }
-  // Calls fn(path, record) for each changed node.
-  template <class F>
-  void for_each(F&& fn) const {
-    for (const auto& [path, record] : records_) fn(std::string_view(path), record);
-  }
+  // Returns the changed nodes that will be ephemeral nodes of `session`.
+  std::vector<std::string> ephemerals_of(SessionId session) const;
 
  private:
   struct Hash {
@@ -69,9 +67,14 @@ class Delta {
     std::optional<ChangeRecord> before;
   };
   void store(std::string_view path, ChangeRecord record, uint32_t old_digest);
+  // Each record is in `by_owner_` from add_owner() until remove_owner(), and does not change in between.
+  void add_owner(const Records::value_type& entry);
+  void remove_owner(const Records::value_type& entry);
 
   DataTree& tree_;
   Records records_;
+  // The ephemeral nodes among `records_`. Without it, the expiration of many sessions would take quadratic time.
+  std::set<std::pair<SessionId, std::string_view>> by_owner_;
   std::deque<std::pair<Zxid, Records::value_type*>> order_;
   uint64_t digest_ = 0;
   Zxid group_ = 0;  // the zxid of the multi being prepared, or 0
