@@ -9,7 +9,6 @@
 
 #include "core/base/backoff.h"
 #include "core/base/file_descriptor.h"
-#include "core/base/mutex.h"
 #include "net/connect_errors.h"
 #include "net/connection.h"
 #include "net/lookup.h"
@@ -20,8 +19,6 @@ namespace {
 class OutConnection;
 }
 
-// DNS lookups may outlive the connector. They hold Impl by a weak pointer, and use the reactor only while `mutex` is
-// held and `destroyed` is false.
 struct TcpConnector::Impl : std::enable_shared_from_this<TcpConnector::Impl> {
   Impl(Reactor& r, ConnectorOptions o) : reactor(r), options(std::move(o)) {}
 
@@ -31,6 +28,7 @@ struct TcpConnector::Impl : std::enable_shared_from_this<TcpConnector::Impl> {
     uint16_t port;
     ConnectionHandler* handler;
     size_t frame_max;
+    std::optional<AddressLookup> lookup;
     std::vector<Address> addresses;
     size_t next = 0;
     std::optional<Watch> watch;
@@ -62,8 +60,6 @@ struct TcpConnector::Impl : std::enable_shared_from_this<TcpConnector::Impl> {
   std::unordered_map<ConnId, Open> open;
   std::map<std::pair<std::string, uint16_t>, int> timeouts;  // consecutive connect timeouts per host
   TlsHandshakes handshakes{reactor};
-  Mutex mutex;
-  bool destroyed KZ_GUARDED_BY(mutex) = false;
 };
 
 namespace {
@@ -101,14 +97,10 @@ void TcpConnector::Impl::resolve_then_connect(ConnId id, Attempt& attempt) {
     });
     return;
   }
-  look_up(attempt.host, attempt.port, [weak = weak_from_this(), id](const Result<std::vector<Address>>& addresses) {
-    const auto self = weak.lock();
-    if (!self) return;
-    MutexLock lock(self->mutex);
-    if (self->destroyed) return;
-    self->reactor.post([weak, id, addresses] {
-      if (const auto impl = weak.lock()) impl->resolved(id, addresses);
-    });
+  attempt.lookup.emplace(reactor);
+  attempt.lookup->start(attempt.host, attempt.port, [this, id](Result<std::vector<Address>> addresses) {
+    const auto self = shared_from_this();
+    resolved(id, std::move(addresses));
   });
 }
 
@@ -234,10 +226,6 @@ TcpConnector::TcpConnector(Reactor& reactor, ConnectorOptions options)
     : impl_(std::make_shared<Impl>(reactor, std::move(options))) {}
 
 TcpConnector::~TcpConnector() {
-  {
-    MutexLock lock(impl_->mutex);
-    impl_->destroyed = true;
-  }
   for (auto& [id, o] : impl_->open) {
     if (o.attempt) impl_->reactor.cancel(o.attempt->timer);
     if (o.connection) o.connection->close();

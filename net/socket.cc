@@ -12,6 +12,7 @@
 #include <string_view>
 
 #include "net/ip_stack.h"
+#include "net/lookup.h"
 
 namespace kz::net {
 namespace {
@@ -141,7 +142,7 @@ Result<FileDescriptor> listen_socket(const std::string& host, uint16_t port, int
     }
     return listen_at(parse_numeric("0.0.0.0", port)[0], backlog, receive_buffer_bytes);
   }
-  KZ_TRY(const auto addresses, resolve(host, port));
+  KZ_TRY(const auto addresses, resolve_own_name(host, port));
   return listen_at(addresses[0], backlog, receive_buffer_bytes);
 }
 

@@ -4,7 +4,6 @@
 
 #include "core/base/error_text.h"
 #include "core/base/file_descriptor.h"
-#include "core/base/mutex.h"
 #include "net/connect_errors.h"
 #include "net/linger.h"
 #include "net/lookup.h"
@@ -147,26 +146,15 @@ struct Dial::Attempt : std::enable_shared_from_this<Dial::Attempt> {
   TimerId timer = 0;
   std::optional<TlsHandshakes> handshake;
   ConnectErrors errors;
-  Mutex mutex;
-  bool canceled KZ_GUARDED_BY(mutex) = false;  // a lookup that outlives the Dial must not post to a destroyed reactor
-
-  bool is_canceled() KZ_EXCLUDES(mutex) {
-    MutexLock lock(mutex);
-    return canceled;
-  }
+  AddressLookup lookup{reactor};
 };
 
 void Dial::Attempt::start() {
   const Target& t = target;
   if (auto numeric = parse_numeric(t.host, t.port); !numeric.empty()) return resolved(std::move(numeric));
-  look_up(t.host, t.port, [weak = weak_from_this()](const Result<std::vector<Address>>& found) {
-    const auto self = weak.lock();
-    if (!self) return;
-    MutexLock lock(self->mutex);
-    if (self->canceled) return;
-    self->reactor.post([weak, found] {
-      if (const auto impl = weak.lock(); impl && !impl->is_canceled()) impl->resolved(found);
-    });
+  lookup.start(t.host, t.port, [this](Result<std::vector<Address>> found) {
+    const auto self = shared_from_this();
+    resolved(std::move(found));
   });
 }
 
@@ -198,7 +186,7 @@ void Dial::Attempt::next_address() {
     watch->arm_write();
     timer = reactor.after(timeout, [weak = weak_from_this()] {
       const auto self = weak.lock();
-      if (!self || self->is_canceled()) return;
+      if (!self) return;
       self->timer = 0;
       self->watch.reset();
       self->errors.add({Errc::kTimeout, "connect"});
@@ -227,7 +215,7 @@ void Dial::Attempt::on_connect_done() {
     // A suspended process still accepts connections but never responds, so the handshake needs its own timeout.
     timer = reactor.after(timeout, [weak = weak_from_this()] {
       const auto me = weak.lock();
-      if (!me || me->is_canceled()) return;
+      if (!me) return;
       me->timer = 0;
       me->handshake.emplace(me->reactor);
       me->errors.add({Errc::kTimeout, "TLS handshake"});
@@ -254,8 +242,7 @@ void Dial::Attempt::complete(Result<std::shared_ptr<Stream>> result) {
 }
 
 void Dial::Attempt::stop() {
-  MutexLock lock(mutex);
-  canceled = true;
+  lookup.cancel();
   done = nullptr;
   reactor.cancel(std::exchange(timer, 0));
   watch.reset();

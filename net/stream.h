@@ -59,7 +59,7 @@ class Stream : public std::enable_shared_from_this<Stream> {
 // Describes why a Dial failed or a Stream was closed, for logs. Uses Java's wording where it exists.
 std::string stream_error_text(const Error& why);
 
-// Dial is one attempt to connect. It resolves the targets on a helper thread (without caching), tries each address, and
+// Dial is one attempt to connect. It resolves the targets with AddressLookup, tries each address, and
 // passes the first established stream or the most informative error to the callback. Destroying it cancels the attempt.
 class Dial {
  public:

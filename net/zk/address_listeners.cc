@@ -2,6 +2,7 @@
 
 #include "core/base/log.h"
 #include "core/text/host_port.h"
+#include "net/lookup.h"
 #include "net/socket.h"
 
 namespace kz::net {
@@ -32,6 +33,8 @@ Status AddressListeners::listen_with_retries(std::vector<HostPort> addresses, bo
 void AddressListeners::failed(const Error& why, int32_t attempts_left, OnLost on_lost) {
   static const log::Logger kLog("QuorumPeer");
   kLog.error("Cannot listen on port {}: {}", why.detail, listen_error_text(why));
+  // An attempt does not count while the first lookup of a name is pending.
+  if (resolving_ && attempts_left >= 0) ++attempts_left;
   if (attempts_left == 0) return on_lost(why);
   retry_ = reactor_.after(kBindRetry, [this, attempts_left, on_lost = std::move(on_lost)] {
     retry_ = 0;
@@ -44,10 +47,16 @@ void AddressListeners::failed(const Error& why, int32_t attempts_left, OnLost on
 Status AddressListeners::bind_missing() {
   static const log::Logger kLog("QuorumPeer");
   Status failure;
+  resolving_ = false;
   for (const HostPort& a : addresses_) {
     if (listeners_.contains(a)) continue;
-    auto fd = listen_socket(a.host, a.port, -1, -1);
+    // listen_socket() would block for a name that has no address yet.
+    const auto last = last_lookup(a.host, a.port);
+    Result<FileDescriptor> fd = fail(Errc::kResolve, "no address");
+    if (a.host.empty() || (last && last->has_value())) fd = listen_socket(a.host, a.port, -1, -1);
     if (!fd) {
+      resolving_ = resolving_ || (!a.host.empty() && !last);
+      prefetch_address(a.host);  // for the next attempt
       failure = fail(fd.error().code, "port", a.port);
       if (addresses_.size() > 1 && logged_failures_.insert(a).second) {
         kLog.warn("Cannot listen on {}: {}; retrying", a.text(), listen_error_text(fd.error()));

@@ -1,5 +1,6 @@
 // AddressListeners listens on all configured addresses of one ZooKeeper server port. It succeeds if at least one
 // address can be bound. It keeps retrying the others, because their network may come back.
+// It never waits for DNS: a name without a last address (net/lookup.h) fails, and is looked up for the next attempt.
 // Use it only on the reactor's thread.
 #pragma once
 #include <functional>
@@ -42,6 +43,7 @@ class AddressListeners {
   OnAccept on_accept_;
   std::vector<HostPort> addresses_;
   bool all_ips_ = false;
+  bool resolving_ = false;  // the last attempt met a name whose first lookup had not ended
   std::map<HostPort, std::unique_ptr<Listener>> listeners_;
   std::set<HostPort> logged_failures_;
   TimerId retry_ = 0;

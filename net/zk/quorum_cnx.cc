@@ -11,6 +11,7 @@
 #include "core/bytes/reader.h"
 #include "core/bytes/writer.h"
 #include "core/text/host_port.h"
+#include "net/lookup.h"
 #include "net/socket.h"
 #include "net/stream.h"
 #include "net/zk/address_listeners.h"
@@ -130,6 +131,10 @@ void QuorumCnx::Impl::on_accepted(const std::string& ip, const election::Initial
     peer.dial.reset();
     dial(peer);
     return;
+  }
+  // The peer may have restarted with a new address, which we need if it becomes the leader.
+  if (peer.member) {
+    for (const Dial::Target& address : peer.addresses) prefetch_address(address.host);
   }
   adopt(peer, std::move(stream), std::move(remainder));
 }
@@ -349,6 +354,11 @@ void QuorumCnx::Impl::set_peers(const zk::QuorumConfig& config, const zk::Quorum
   }
   for (const zk::QuorumConfig* members : {&config, &next}) {
     for (const auto& [id, server] : members->servers) {
+      for (const auto& a : server.addresses) {
+        pin_address(a.election.host);
+        prefetch_address(a.election.host);
+      }
+
       if (id == options.self || server.addresses.empty()) continue;
       Peer& p = peers[id];
       p.id = id;
@@ -366,7 +376,14 @@ void QuorumCnx::Impl::set_peers(const zk::QuorumConfig& config, const zk::Quorum
   for (const ServerId id : before) forget(id, true);
 }
 
-Status QuorumCnx::listen() { return impl_->listen(); }
+Status QuorumCnx::listen() {
+  // The server is starting and has no sessions yet, so it can wait for DNS. The bind reports a failure.
+  if (!impl_->options.listen_on_all_ips) {
+    for (const auto& a : impl_->own.addresses) [[maybe_unused]]
+      const auto found = resolve_own_name(a.election.host, 0);
+  }
+  return impl_->listen();
+}
 
 void QuorumCnx::set_config(const zk::QuorumConfig& config, const zk::QuorumConfig& next) {
   impl_->set_peers(config, next);

@@ -14,6 +14,7 @@
 #include "core/text/host_port.h"
 #include "core/text/number.h"
 #include "net/kerberos/kerberos.h"
+#include "net/lookup.h"
 #include "storage/bounds.h"
 
 namespace kz::server {
@@ -86,6 +87,20 @@ client::ConnectionsConfig BrokerPeers::connections_config(const char* what, cons
   return out;
 }
 
+namespace {
+
+// After a failover, this broker may have to reach any other one for the first time, and DNS may be down by then.
+void prefetch_peer_addresses(const broker::MetadataImage& image, const config::KafkaConfig& config) {
+  for (const auto& [id, peer] : image.brokers()) {
+    for (const kafka::Endpoint& endpoint : peer.endpoints) {
+      if (endpoint.listener != config.inter_broker_listener && endpoint.listener != config.control_listener) continue;
+      if (!net::has_address(endpoint.host)) net::prefetch_address(endpoint.host);
+    }
+  }
+}
+
+}  // namespace
+
 BrokerPeers::BrokerPeers(broker::Broker& broker, broker::ZkPort& zk, net::Reactor& control, Rng& control_rng,
                          uint64_t seed, PeerAccess access, PeerAccess control_access)
     : access_(std::move(access)),
@@ -130,6 +145,7 @@ broker::ClusterMember::Host BrokerPeers::host() {
     replication_->for_each([&](auto& fetchers) { fetchers.roles_changed(partitions); });
   };
   out.on_metadata = [this] {
+    prefetch_peer_addresses(*broker_.replicas().image(), broker_.config());
     if (!replication_) return;
     replication_->for_each([](auto& fetchers) { fetchers.metadata_changed(); });
   };

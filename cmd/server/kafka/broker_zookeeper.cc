@@ -3,12 +3,20 @@
 #include "core/base/error_text.h"
 #include "net/connector.h"
 #include "net/local_connector.h"
+#include "net/lookup.h"
 
 namespace kz::server {
 namespace {
 
-std::unique_ptr<Connector> make_zookeeper_connector(net::Reactor& reactor, const BrokerOptions& options) {
+std::unique_ptr<Connector> make_zookeeper_connector(net::Reactor& reactor, const BrokerOptions& options,
+                                                    const config::KafkaConfig& config) {
   if (options.embedded_zookeeper) return std::make_unique<net::LocalConnector>(reactor, options.embedded_zookeeper);
+
+  // The broker may have to move to another server while DNS is down.
+  if (const auto servers = client::parse_zk_connect(config.zookeeper_connect.value_or(""))) {
+    for (const auto& server : servers->hosts) net::prefetch_address(server.host);
+  }
+
   net::ConnectorOptions tcp;
   tcp.tls = options.zookeeper_tls;
   return std::make_unique<net::TcpConnector>(reactor, std::move(tcp));
@@ -38,7 +46,7 @@ BrokerZooKeeper::BrokerZooKeeper(storage::FileSystem& fs, const BrokerOptions& o
       predecessor_(std::move(predecessor)),
       home_(home),
       control_(control),
-      connector_(make_zookeeper_connector(control, options)),
+      connector_(make_zookeeper_connector(control, options, config)),
       port_(zookeeper_of(config, options), *connector_, control, control_rng,
             [this](const broker::ZkClientPort::SavedSession& session) { on_session(session); }) {}
 

@@ -7,6 +7,7 @@
 #include "core/base/failure.h"
 #include "core/broker/security/listener_security.h"
 #include "core/config/network_threads.h"
+#include "net/lookup.h"
 #include "net/tls/tls_self_check.h"
 
 namespace kz::server {
@@ -14,6 +15,11 @@ namespace {
 // How often to check for renewed files.
 constexpr ExponentialBackoff kCertificateCheckInterval{.initial = ms(500), .max = ms(30000)};
 constexpr Duration kReportSlowLoadAfter = ms(5000);
+
+// Whether binding the listener would wait for DNS.
+bool needs_lookup(const kafka::Endpoint& endpoint) {
+  return !endpoint.host.empty() && !net::has_address(endpoint.host);
+}
 
 // Errors are not logged here, because the listener that uses the same stores logs them.
 std::optional<net::TlsConfig> load_peer_tls(const config::BrokerConfigs& configs, const zk::JaasFile& jaas,
@@ -93,6 +99,11 @@ DynamicConfigListener::Loaded DynamicConfigListener::load_files(const config::Br
   Loaded out;
   for (const kafka::Endpoint& endpoint : config->bind_endpoints) {
     if (!listeners.contains(endpoint.listener)) continue;
+    if (needs_lookup(endpoint) && !net::resolve_own_name(endpoint.host, 0)) {
+      out.listeners[endpoint.listener] =
+          failure(fmt::format("listener {}: cannot resolve {}", endpoint.listener, endpoint.host));
+      continue;
+    }
     const auto& loaded = out.listeners[endpoint.listener] = load_listener(configs, jaas, endpoint);
     if (!loaded || !loaded->clients.issuer || loaded->issuer_keys) continue;
     out.issuer_tls.emplace(loaded->clients.issuer->keys_url, load_issuer_tls(*loaded->clients.issuer));
@@ -108,7 +119,8 @@ void DynamicConfigListener::update_listeners(std::set<std::string> listeners, Du
   const zk::JaasFile& jaas = parts_.broker.security().jaas;
   files_job_.cancel();
   parts_.control.cancel(std::exchange(certificates_timer_, 0));
-  if (std::ranges::none_of(configs.current()->bind_endpoints, is_secured)) {
+  const auto may_block = [](const kafka::Endpoint& e) { return is_secured(e) || needs_lookup(e); };
+  if (std::ranges::none_of(configs.current()->bind_endpoints, may_block)) {
     return apply(load_files(configs, jaas, listeners));
   }
   loading_ = true;

@@ -107,7 +107,18 @@ std::expected<void, StartFailure> ClientService::bind() {
 void ClientService::move_port(const HostPort& to) {
   const std::optional<HostPort> from = address_;
   const auto host_of = [](const HostPort& a) { return a.host.empty() ? std::string("0.0.0.0") : a.host; };
+  new_address_.cancel();
   if (from && to.port == from->port && host_of(to) == host_of(*from)) return;
+
+  // bind() would block for a name that has no address yet.
+  if (!net::has_address(host_of(to))) {
+    return new_address_.start(to.host, to.port, [this, to](const auto& found) {
+      if (found) return move_port(to);
+      context_.logger.error("Error reconfiguring client port to {}: {}", to.text(),
+                            net::listen_error_text(found.error()));
+    });
+  }
+
   link_->stop_accepting();
   address_ = HostPort{to.host == "0.0.0.0" ? "" : to.host, to.port};
   if (const auto bound = bind(); !bound) {
@@ -124,6 +135,7 @@ void ClientService::adopt(int fd) {
 
 void ClientService::close() {
   lifetime_.end();
+  new_address_.cancel();
   context_.monitoring.close();
   if (link_) link_->stop_accepting();
   stop_serving();

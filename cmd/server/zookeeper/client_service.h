@@ -9,6 +9,7 @@
 #include "core/base/failure.h"
 #include "core/text/host_port.h"
 #include "core/zk/pipeline/pipeline.h"
+#include "net/lookup.h"
 
 namespace kz::server {
 
@@ -89,6 +90,7 @@ class ClientService final : public net::ZkConnectionHandler {
   bool accepts_sessions_ = true;
   std::unique_ptr<net::ZkServerConnections> link_;
   std::optional<HostPort> address_;  // as configured; empty without clientPort
+  net::AddressLookup new_address_{context_.reactor};
   uint16_t port_ = 0;
   zk::Effects spare_effects_;  // empty; keeps its capacity for the next step
   boost::unordered_flat_map<ConnId, Chain> outgoing_;

@@ -1,0 +1,106 @@
+"""Servers that know each other by name, with a DNS server that fails, is slow, or returns a new address."""
+
+import contextlib
+import os
+import shlex
+import socket
+import threading
+
+import pytest
+
+import kzlib
+from kzlib.system import namespaces
+from kzlib.zookeeper.ensemble import Ensemble
+from kzlib.zookeeper.zkwire import ZkConnection, buf
+
+pytestmark = [pytest.mark.slow, pytest.mark.root]  # a resolver uses only port 53
+
+NAMES = {sid: f"zk{sid}.test" for sid in (1, 2, 3)}
+OK, NO_SUCH_NAME, REFUSED, SILENT = 0, 3, 5, None
+
+
+class NameServer:
+    """Responds with `code` after `delay` seconds. `kz` runs with only this server. Source: RFC 1035, 4.1."""
+
+    def __init__(self, kz, directory):
+        self.code, self.delay = OK, 0
+        self.addresses = {}  # of the names that are not 127.0.0.1
+        ip = socket.inet_ntoa((0x7F800000 | os.getpid()).to_bytes(4, "big"))
+        self.socket = socket.socket(type=socket.SOCK_DGRAM)
+        self.socket.bind((ip, 53))
+        threading.Thread(target=self.serve, daemon=True).start()
+
+        settings = directory / "resolv.conf"
+        settings.write_text(f"nameserver {ip}\noptions timeout:30 attempts:5\n")
+        mount = 'mount --bind "$0" /etc/resolv.conf && exec "$@"'
+        argv = namespaces.unshare("--mount", "sh", "-c", mount, settings, kz)
+        self.kz = directory / "kz"
+        self.kz.write_text(f'#!/bin/sh\nexec {shlex.join(map(str, argv))} "$@"\n')
+        self.kz.chmod(0o755)
+
+    def serve(self):
+        with self.socket:
+            while (received := self.socket.recvfrom(512))[0]:
+                if self.code is not SILENT:
+                    threading.Timer(self.delay, self.respond, (*received, self.code)).start()
+
+    def respond(self, query, client, code):
+        question = query[12 : query.find(0, 12) + 5]
+        record = b""
+        if code == OK and question[-4:-2] == b"\0\1":  # type A
+            ip = self.addresses.get(question[1 : 1 + question[0]].decode(), "127.0.0.1")
+            record = bytes.fromhex("c00c 0001 0001 00000000 0004") + socket.inet_aton(ip)
+        header = query[:2] + bytes([0x81, 0x80 | code, 0, 1, 0, bool(record), 0, 0, 0, 0])
+        with contextlib.suppress(OSError):  # the test has ended
+            self.socket.sendto(header + question + record, client)
+
+    def close(self):
+        self.socket.sendto(b"", self.socket.getsockname())
+        kzlib.wait_for("the end of the name server", lambda: self.socket.fileno() < 0)
+
+
+@pytest.fixture
+def dns(kz, tmp_path):
+    with contextlib.closing(NameServer(kz, tmp_path)) as server:
+        yield server
+
+
+@pytest.fixture
+def named(dns, tmp_path):
+    with Ensemble(dns.kz, tmp_path, dict.fromkeys(NAMES, "kz"), hosts=NAMES) as ensemble:
+        yield ensemble.start()
+
+
+@pytest.mark.parametrize("code", [REFUSED, NO_SUCH_NAME, SILENT], ids=["refused", "no such name", "silent"])
+def test_a_leader_is_elected_while_dns_fails(dns, named, code):
+    leader = named.wait_serving()
+    dns.code = code
+    named[leader].kill()
+    named.wait_serving()
+
+
+def test_a_server_is_found_at_its_new_address(dns, named):
+    # Server 1 can be reached only if the others open the connection.
+    named.wait_serving()
+    named[1].kill()
+    dns.addresses["zk1"] = "127.0.0.2"
+    named[1].start()
+    named.wait_serving()
+
+
+def test_a_broker_reaches_zookeeper_although_each_lookup_outlasts_an_attempt(dns, named, tmp_path):
+    leader = named[named.wait_serving()]
+    dns.delay = 2.5  # an attempt has 2 s
+    servers = ",".join(f"{name}:{named[sid].port}" for sid, name in NAMES.items())
+    settings = tmp_path / "server.properties"
+    settings.write_text(
+        f"broker.id=1\nlisteners=PLAINTEXT://127.0.0.1:{kzlib.free_port()}\nlog.dirs={tmp_path}/logs\n"
+        f"zookeeper.connect={servers}\nzookeeper.session.timeout.ms=6000\n"
+        f"zookeeper.connection.timeout.ms={kzlib.LONG_TIMEOUT_MS}\n"
+    )
+    broker = kzlib.Process([dns.kz, "kafka-server-start", settings], tmp_path / "broker.log")
+    try:
+        with contextlib.closing(ZkConnection(leader.port)) as session:
+            kzlib.wait_for("the registration", lambda: session.call("exists", buf("/brokers/ids/1") + b"\0")[2] == 0)
+    finally:
+        broker.stop()
