@@ -206,7 +206,10 @@ void ClientService::on_four_letter(ConnId conn, const std::string& word, const s
   if (!pipeline_) return link_->send_text_and_close(conn, zk::four_letter_response(word, info({}, word)));
   if (ensemble_ && word == "srst" && zk::four_letter_enabled(word, context_.config))
     ensemble_->monitor.reset_proposal_sizes();
-  step(&zk::Pipeline::on_four_letter, conn, word, environment_of(word));
+
+  const auto respond = [this, conn, word] { step(&zk::Pipeline::on_four_letter, conn, word, environment_of(word)); };
+  if (!zk::four_letter_needs(word, context_.config).is_listing()) return respond();
+  if (!context_.monitoring.listings().submit(respond)) drop(conn);
 }
 
 void ClientService::on_frame(ConnId conn, Slice frame) {

@@ -9,6 +9,27 @@
 #include "net/socket.h"
 
 namespace kz::server {
+namespace {
+
+// A ServerInfo with copies of what it refers to, for use on another thread. It has no metrics.
+struct DetachedInfo {
+  explicit DetachedInfo(zk::ServerInfo from)
+      : config(*from.config), environment(*from.environment), info(std::move(from)) {
+    if (environment.ensemble) environment.ensemble = &ensemble.emplace(*environment.ensemble);
+    info.config = &config;
+    info.environment = &environment;
+    info.metrics = nullptr;
+  }
+  DetachedInfo(const DetachedInfo&) = delete;
+  DetachedInfo& operator=(const DetachedInfo&) = delete;
+
+  zk::ZooConfig config;
+  zk::ServerEnvironment environment;
+  std::optional<zk::EnsembleInfo> ensemble;
+  zk::ServerInfo info;
+};
+
+}  // namespace
 
 Monitoring::Monitoring(storage::FileSystem& fs, const zk::ZooConfig& config) : fs_(fs), config_(config) {
   if (zk::provider_of(config) == zk::Provider::kPrometheus) metrics_.sample_basic();
@@ -19,6 +40,7 @@ std::expected<void, StartFailure> Monitoring::open(net::Reactor& reactor, Source
   constexpr int kExitAdminServer = 4;
   constexpr Duration kMetricsIdle = ms(30000);  // Jetty's default
   source_ = std::move(source);
+  listings_ = std::make_unique<ListingQueue>(reactor);
   started_wall_ms_ = reactor.now().wall_ms;
   const std::string& provider = config_.metrics_provider;
   const auto no_provider = [&](const std::string& why, const char* hint = "") {
@@ -82,7 +104,7 @@ Fallible<void> Monitoring::open_admin(net::Reactor& reactor) {
       reactor, ms(config_.admin_idle_timeout_ms),
       [this](const net::HttpRequest& request) { return admin_page(request); },
       [this](const auto& request, const auto& exchange, const auto& headers) {
-        return run_backup_command(request, exchange, headers);
+        return run_long_command(request, exchange, headers);
       });
   const auto port = admin_->listen(config_.admin_address, config_.admin_port, std::move(tls));
   if (!port) return problem(net::listen_error_text(port.error()));
@@ -92,19 +114,40 @@ Fallible<void> Monitoring::open_admin(net::Reactor& reactor) {
 }
 
 void Monitoring::close() {
+  listings_.reset();
   admin_.reset();
   backup_.reset();
   metrics_server_.reset();
 }
 
-bool Monitoring::run_backup_command(const net::HttpRequest& request, const std::shared_ptr<net::HttpExchange>& exchange,
-                                    const net::HttpHeaders& headers) {
+bool Monitoring::run_long_command(const net::HttpRequest& request, const std::shared_ptr<net::HttpExchange>& exchange,
+                                  const net::HttpHeaders& headers) {
   const std::string prefix = config_.admin_command_url + "/";
   if (!request.path.starts_with(prefix)) return false;
-  const zk::AdminAction action = zk::admin_plan({request.path.substr(prefix.size()), {}}).action;
-  if (action != zk::AdminAction::kSnapshot && action != zk::AdminAction::kRestore) return false;
-  backup_->run(action, request, exchange, headers);
+  const zk::AdminRequest command{request.path.substr(prefix.size()), request.parameters};
+  const zk::AdminPlan plan = zk::admin_plan(command);
+  if (plan.action == zk::AdminAction::kSnapshot || plan.action == zk::AdminAction::kRestore) {
+    backup_->run(plan.action, request, exchange, headers);
+    return true;
+  }
+
+  const std::string& method = exchange->request.method;
+  if (!plan.needs.is_listing() || (method != "GET" && method != "HEAD")) return false;
+  if (!listings_->submit([=, this] { run_listing(command, exchange, headers); })) {
+    exchange->respond_with_error_page(503, headers);
+  }
   return true;
+}
+
+void Monitoring::run_listing(zk::AdminRequest command, std::shared_ptr<net::HttpExchange> exchange,
+                             net::HttpHeaders headers) {
+  if (!exchange->open()) return;
+  const zk::AdminPlan plan = zk::admin_plan(command);
+  auto data = std::make_unique<DetachedInfo>(source_.info(plan.needs, plan.word));
+
+  headers.emplace(headers.begin(), "Content-Type", "application/json");
+  listings_->finish_on_thread([command, owned = std::move(data)] { return zk::admin_response(command, owned->info); },
+                              [exchange, headers](const std::string& body) { exchange->respond(200, headers, body); });
 }
 
 net::HttpResponse Monitoring::admin_page(const net::HttpRequest& request) {

@@ -8,6 +8,7 @@
 
 #include "cmd/server/common/zookeeper_environment.h"
 #include "cmd/server/zookeeper/backup_commands.h"
+#include "cmd/server/zookeeper/listing_queue.h"
 #include "cmd/server/zookeeper/zookeeper_commit.h"
 #include "core/base/failure.h"
 #include "core/zk/monitoring/admin_commands.h"
@@ -35,6 +36,7 @@ class Monitoring {
   void close();
   uint16_t metrics_port() const { return metrics_port_; }  // the Prometheus port, or 0 if disabled
 
+  ListingQueue& listings() { return *listings_; }  // between open() and close()
   zk::Metrics& metrics() { return metrics_; }
   zk::ServerEnvironment& environment() { return environment_; }
   // Records the recovery metrics.
@@ -47,8 +49,10 @@ class Monitoring {
 
  private:
   Fallible<void> open_admin(net::Reactor& reactor);
-  bool run_backup_command(const net::HttpRequest& request, const std::shared_ptr<net::HttpExchange>& exchange,
-                          const net::HttpHeaders& headers);
+  // Takes over the commands that respond later: backups and listings.
+  bool run_long_command(const net::HttpRequest& request, const std::shared_ptr<net::HttpExchange>& exchange,
+                        const net::HttpHeaders& headers);
+  void run_listing(zk::AdminRequest command, std::shared_ptr<net::HttpExchange> exchange, net::HttpHeaders headers);
   net::HttpResponse admin_page(const net::HttpRequest& request);
   net::HttpResponse metrics_page(const net::HttpRequest& request);
 
@@ -56,6 +60,7 @@ class Monitoring {
   const zk::ZooConfig& config_;
   Source source_;
   std::unique_ptr<BackupCommands> backup_;
+  std::unique_ptr<ListingQueue> listings_;
   std::unique_ptr<net::HttpServer> admin_, metrics_server_;
   uint16_t metrics_port_ = 0;
   int64_t started_wall_ms_ = 0;

@@ -260,13 +260,13 @@ void watch_summary(Info info, Object& out) {
 
 void watches(Info info, Object& out) {
   Object map;
-  for (const auto& [session, paths] : info.watches_by_session) map[std::to_string(session)] = array_of(paths);
+  for (const auto& [session, paths] : info.watches_by_session()) map[std::to_string(session)] = array_of(paths);
   out["session_id_to_watched_paths"] = std::move(map);
 }
 
 void watches_by_path(Info info, Object& out) {
   Object map;
-  for (const auto& [path, sessions] : info.watches_by_path) map[path] = array_of(sessions);
+  for (const auto& [path, sessions] : info.watches_by_path()) map[path] = array_of(sessions);
   out["path_to_session_ids"] = std::move(map);
 }
 

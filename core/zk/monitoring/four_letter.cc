@@ -149,8 +149,8 @@ std::string watch_text(const std::map<Key, std::set<Value>>& watches, PrintKey k
 }
 
 // Watched paths are not validated, so they can contain line breaks.
-std::string wchc_text(const ServerInfo& info) { return watch_text(info.watches_by_session, hex, escape_log_field); }
-std::string wchp_text(const ServerInfo& info) { return watch_text(info.watches_by_path, escape_log_field, hex); }
+std::string wchc_text(const ServerInfo& info) { return watch_text(info.watches_by_session(), hex, escape_log_field); }
+std::string wchp_text(const ServerInfo& info) { return watch_text(info.watches_by_path(), escape_log_field, hex); }
 
 std::string wchs_text(const ServerInfo& info) {
   return fmt::format("{} connections watching {} paths\nTotal watches:{}\n", info.watch_connections, info.watch_paths,
@@ -245,9 +245,9 @@ bool four_letter_enabled(std::string_view word, const ZooConfig& config) {
                      [&](const std::string& listed) { return listed == "*" || listed == word; });
 }
 
-InfoNeeds four_letter_needs(std::string_view word) {
+InfoNeeds four_letter_needs(std::string_view word, const ZooConfig& config) {
   const FourLetterCommand* command = find_four_letter_command(word);
-  return command ? command->needs : InfoNeeds{};
+  return command && four_letter_enabled(word, config) ? command->needs : InfoNeeds{};
 }
 
 std::string four_letter_response(std::string_view word, const ServerInfo& info) {

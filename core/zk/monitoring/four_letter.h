@@ -17,7 +17,8 @@ std::optional<int64_t> trace_mask_of(std::string_view args);
 bool four_letter_enabled(std::string_view word, const ZooConfig& config);
 
 // The parts of ServerInfo that the caller must collect for the response to `word`.
-InfoNeeds four_letter_needs(std::string_view word);
+// A word that is not enabled needs nothing.
+InfoNeeds four_letter_needs(std::string_view word, const ZooConfig& config);
 
 // Returns the response text, or Apache's whitelist message for a disabled word. The caller performs crst and srst.
 std::string four_letter_response(std::string_view word, const ServerInfo& info);

@@ -90,20 +90,25 @@ struct ServerInfo {
   std::optional<SessionBuckets> local_session_buckets;
   std::optional<std::vector<std::pair<SessionId, int32_t>>> global_timeouts_ms;
   std::map<SessionId, std::set<std::string>> ephemerals;
-  // For wchc and wchp.
-  std::map<SessionId, std::set<std::string>> watches_by_session;
-  std::map<std::string, std::set<SessionId>> watches_by_path;
+  // For wchc and wchp, in any order. The list is flat, because the reactor collects it.
+  std::vector<std::pair<SessionId, std::string>> watches;
   // For hash: recent (zxid, digest) pairs.
   std::vector<std::pair<Zxid, uint64_t>> digest_log;
   // For mntr: quota limits and usage per namespace, by metric name.
   std::vector<std::pair<std::string, int64_t>> quota_gauges;
 
   const EnsembleInfo* ensemble() const { return environment->ensemble; }
+  // The results refer to the paths in `watches`.
+  std::map<SessionId, std::set<std::string_view>> watches_by_session() const;
+  std::map<std::string_view, std::set<SessionId>> watches_by_path() const;
 };
 
 // The expensive parts of ServerInfo that a command needs. The others are not collected.
 struct InfoNeeds {
   bool connections = false, dump = false, watches = false, quotas = false;
+
+  // Whether the response is a list whose length the clients control.
+  bool is_listing() const { return connections || dump || watches; }
 };
 
 }  // namespace kz::zk

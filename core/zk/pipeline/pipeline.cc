@@ -754,7 +754,7 @@ void Pipeline::on_four_letter(ConnId conn, std::string_view word, const ServerEn
   c->stats.interest_ops = 0;  // the connection is no longer read
 
   // As in Apache, a TLS client sees only TLS connections, and a plaintext client only plaintext connections.
-  ServerInfo visible = info(environment, four_letter_needs(word), now);
+  ServerInfo visible = info(environment, four_letter_needs(word, config_), now);
   std::erase_if(visible.connections, [&](const ConnectionStats& other) { return other.secure != c->stats.secure; });
   // Escape control characters: watched paths are not validated, and operators read this output on a terminal.
   const std::string text = escape_controls(four_letter_response(word, visible));

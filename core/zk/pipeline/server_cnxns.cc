@@ -228,14 +228,11 @@ void ServerCnxns::describe(InfoNeeds needs, ServerInfo& info) const {
   }
 
   if (needs.watches) {
-    const auto session_of = [&](ConnId conn) {
+    info.watches.reserve(static_cast<size_t>(info.watch_count));
+    watches_.data.for_each([&](ConnId conn, const std::string& path) {
       const ServerCnxn* c = find(conn);
-      return c ? c->session : 0;
-    };
-    for (const auto& [conn, paths] : watches_.data.by_connection()) info.watches_by_session[session_of(conn)] = paths;
-    for (const auto& [path, conns] : watches_.data.by_path()) {
-      for (const ConnId conn : conns) info.watches_by_path[path].insert(session_of(conn));
-    }
+      info.watches.emplace_back(c ? c->session : 0, path);
+    });
   }
 }
 

@@ -147,22 +147,14 @@ std::vector<ConnId> WatchManager::trigger(std::string_view path, EventType type,
 
 size_t WatchManager::watch_count() const {
   size_t n = 0;
-  for (const auto& [path, watchers] : by_path_) n += watchers.size();
+  for (const auto& [conn, watched] : by_conn_) n += watched.paths.size();
   return n;
 }
 
-std::map<ConnId, std::set<std::string>> WatchManager::by_connection() const {
-  std::map<ConnId, std::set<std::string>> out;
-  for (const auto& [conn, watched] : by_conn_) out[conn].insert(watched.paths.begin(), watched.paths.end());
-  return out;
-}
-
-std::map<std::string, std::set<ConnId>> WatchManager::by_path() const {
-  std::map<std::string, std::set<ConnId>> out;
-  for (const auto& [path, watchers] : by_path_) {
-    for (const auto& [conn, modes] : watchers) out[path].insert(conn);
+void WatchManager::for_each(const std::function<void(ConnId, const std::string& path)>& visit) const {
+  for (const auto& [conn, watched] : by_conn_) {
+    for (const std::string& path : watched.paths) visit(conn, path);
   }
-  return out;
 }
 
 void Watches::add_persistent(std::string_view path, ConnId conn, bool recursive) {

@@ -47,8 +47,7 @@ class WatchManager {
   size_t bytes(ConnId conn) const;
   size_t path_count() const { return by_path_.size(); }
   size_t connection_count() const { return by_conn_.size(); }
-  std::map<ConnId, std::set<std::string>> by_connection() const;
-  std::map<std::string, std::set<ConnId>> by_path() const;
+  void for_each(const std::function<void(ConnId, const std::string& path)>& visit) const;
 
  private:
   using Watchers = boost::unordered_flat_map<ConnId, uint8_t>;  // the WatchMode bits; never 0

@@ -62,6 +62,11 @@ TEST_CASE("only whitelisted words and srvr are executed") {
   CHECK(run_word(all, "isro") == "rw");
 }
 
+TEST_CASE("nothing is collected for a word that is not in the whitelist") {
+  CHECK_FALSE(four_letter_needs("wchp", config_of()).watches);
+  CHECK(four_letter_needs("wchp", config_of("4lw.commands.whitelist=wchp\n")).watches);
+}
+
 TEST_CASE("srvr and stat as Apache 3.8 prints them") {
   Server s("4lw.commands.whitelist=*\n");
   CHECK(run_word(s, "srvr") ==
