@@ -7,6 +7,7 @@
 #include <cstring>
 #include <new>
 
+#include "core/base/check.h"
 #include "net/linger.h"
 
 namespace kz::net {
@@ -50,6 +51,30 @@ void Connection::start() {
   if (watch_) arm_read();
 }
 
+// Call it only on a connection that is not closed, and not while input is being processed.
+void Connection::assert_state() const {
+  KZ_ASSERT(!closed() && !busy_);
+  if (closing()) KZ_ASSERT(paused_ != 0 && reservation_pool_ == nullptr);
+  if (input_ != Input::kBody) KZ_ASSERT(reservation_pool_ == nullptr);
+  switch (input_) {
+    case Input::kFirstLength:
+    case Input::kLength:
+      KZ_ASSERT(header_have_ < 4 && partial_.empty());
+      break;
+    case Input::kAwaitingMemory:
+      KZ_ASSERT((paused_ & kMemory) != 0 && partial_.size() == partial_have_);
+      KZ_ASSERT(partial_have_ < frame_size_ && backlog_.empty());
+      break;
+    case Input::kBody:
+      KZ_ASSERT(partial_.size() == frame_size_);
+      KZ_ASSERT(partial_have_ < frame_size_ && backlog_.empty());
+      break;
+    case Input::kFourLetterWord:
+      KZ_ASSERT(partial_.empty() && backlog_.empty());
+      break;
+  }
+}
+
 void Connection::readable() {
   const auto self = shared_from_this();
   if (paused_ == 0) {
@@ -63,7 +88,7 @@ void Connection::readable() {
 // Detects a disconnect while reading is paused. The connection is closed only if there is no unread input and no unsent
 // output: requests sent before the disconnect are still processed.
 void Connection::check_peer_closed() {
-  if (!out_.empty() || closing_) return;
+  if (!out_.empty() || closing()) return;
   if (!backlog_.empty() || (tls_ && tls_->has_buffered_input())) return await_hang_up();
   std::byte next{};
   const ssize_t n = ::recv(watch_->fd(), &next, 1, MSG_PEEK | MSG_DONTWAIT);
@@ -105,7 +130,7 @@ void Connection::release_frames(size_t bytes) {
 
 // Starts a frame that has not arrived completely. The rest is read only after memory has been reserved for it.
 void Connection::begin_partial(Bytes first) {
-  in_frame_ = true;
+  input_ = Input::kAwaitingMemory;
   large_frames_ = frame_size_ > 4 * kReadAheadLarge;
   partial_have_ = 0;
   partial_ = {};
@@ -122,12 +147,14 @@ void Connection::begin_partial(Bytes first) {
 // Reserves and allocates memory for the whole frame and copies the received part into it. Returns false if the pool is
 // exhausted or the connection has failed.
 bool Connection::reserve_frame() {
+  KZ_ASSERT(input_ == Input::kAwaitingMemory && reservation_pool_ == nullptr);
   if (options_.memory_pool && !options_.memory_pool->try_reserve(frame_size_)) return false;
   reservation_pool_ = options_.memory_pool;
   try {
     Slice whole = Slice::allocate(frame_size_);
     if (partial_have_ > 0) std::memcpy(whole.mutable_bytes().data(), partial_.data(), partial_have_);
     partial_ = std::move(whole);
+    input_ = Input::kBody;
     last_activity_ = last_progress_ = reactor_.now().mono;  // waiting for memory is not a stall by the peer
   } catch (const std::bad_alloc&) {
     fail_with({Errc::kTooLarge, "no memory for a frame", static_cast<int64_t>(frame_size_)});
@@ -150,17 +177,19 @@ size_t Connection::buffered_bytes() const {
 }
 
 void Connection::set_memory_pool(MemoryPool* memory_pool) {
+  KZ_ASSERT((paused_ & kMemory) == 0);
   if (options_.memory_pool) options_.memory_pool->release(charged_);
   options_.memory_pool = memory_pool;
   if (memory_pool) memory_pool->charge(charged_);
 }
 
 void Connection::read_some() {
+  KZ_ASSERT(!busy_ && backlog_.empty());
   busy_ = true;
   for (int i = 0; i < kReadsPerEvent && watch_ && paused_ == 0; ++i) {
     size_t requested;
     size_t received;
-    if (in_frame_) {
+    if (input_ == Input::kBody) {
       const MutableBytes space = partial_.mutable_bytes().subspan(partial_have_);
       requested = space.size();
       auto n = tls_ ? tls_->receive(space) : plain_.receive(space);
@@ -174,7 +203,7 @@ void Connection::read_some() {
       partial_have_ += received;
       if (received > 0) last_activity_ = reactor_.now().mono;
       if (partial_have_ == frame_size_) {
-        in_frame_ = false;
+        input_ = Input::kLength;
         header_have_ = 0;
         release_reservation();
         charge(frame_size_);
@@ -206,7 +235,8 @@ void Connection::read_some() {
 // Splits `data` into frames. The frames share the slab of `owner` if it is given, and are copied otherwise.
 void Connection::parse(Bytes data, const Slice* owner) {
   size_t at = 0;
-  while (at < data.size() && watch_ && !four_letter_word_seen_) {
+  while (at < data.size() && watch_ && input_ != Input::kFourLetterWord) {
+    KZ_ASSERT(input_ == Input::kFirstLength || input_ == Input::kLength);
     if (paused_ != 0) {
       backlog_ = owner ? owner->sub(at) : Slice::copy_of(data.subspan(at));
       if (!owner) backlog_slab_bytes_ = backlog_.size();
@@ -240,13 +270,13 @@ bool Connection::begin_frame(Bytes rest) {
   uint32_t be;
   std::memcpy(&be, header_.data(), 4);
   const int32_t size = static_cast<int32_t>(__builtin_bswap32(be));
-  if (first_frame_ && options_.detect_four_letter_words && lower_case(header_)) {
-    four_letter_word_seen_ = true;
+  if (input_ == Input::kFirstLength && options_.detect_four_letter_words && lower_case(header_)) {
+    input_ = Input::kFourLetterWord;
     pause(kOwner);
     on_four_letter_word(std::string(as_text(header_)), std::string(as_text(rest)));
     return false;
   }
-  first_frame_ = false;
+  input_ = Input::kLength;
   if (size < 0 || static_cast<size_t>(size) > frame_max()) {
     first_bytes_ = std::string(as_text(header_)) + std::string(as_text(rest.first(std::min<size_t>(rest.size(), 60))));
     flush();  // send the responses to the earlier frames
@@ -258,6 +288,7 @@ bool Connection::begin_frame(Bytes rest) {
 }
 
 void Connection::deliver(Slice frame) {
+  KZ_ASSERT(busy_ && paused_ == 0 && !closed());
   if (!options_.memory_pool) charged_ = 0;
   on_frame(std::move(frame));
 }
@@ -265,7 +296,8 @@ void Connection::deliver(Slice frame) {
 // Flushes the responses to the frames just processed, and continues reading unless paused.
 void Connection::finish_events() {
   if (!watch_) return;
-  if (!out_.empty() || closing_) {
+  assert_state();
+  if (!out_.empty() || closing()) {
     flush();
   } else {
     on_buffers_changed();
@@ -282,7 +314,7 @@ void Connection::await_peer() {
 }
 
 void Connection::resume(Pause reason) {
-  if ((paused_ & reason) == 0) return;
+  if ((paused_ & reason) == 0 || closing()) return;
   paused_ = static_cast<uint8_t>(paused_ & ~reason);
   if (busy_ || !watch_) return;
   if (paused_ != 0 || backlog_.empty()) return await_peer();
@@ -300,20 +332,22 @@ void Connection::resume(Pause reason) {
 }
 
 void Connection::wait_for_memory() {
-  const TimePoint now = reactor_.now().mono;
-  if ((paused_ & kMemory) == 0) memory_wait_since_ = now;
+  KZ_ASSERT((paused_ & kMemory) == 0);
   pause(kMemory);
-  if (std::exchange(memory_wait_, true)) return;
-  const Duration waited = now - memory_wait_since_;
+  retry_for_memory(reactor_.now().mono);
+}
+
+// One timer is pending for as long as an open connection is paused with kMemory.
+void Connection::retry_for_memory(TimePoint since) {
+  const Duration waited = reactor_.now().mono - since;
   if (waited > kStarved) on_starved();
-  reactor_.after(std::clamp(waited / 4, kMemoryRetry, kMemoryRetryMax), [weak = weak_from_this()] {
+  reactor_.after(std::clamp(waited / 4, kMemoryRetry, kMemoryRetryMax), [weak = weak_from_this(), since] {
     const auto self = weak.lock();
-    if (!self || !self->watch_ || self->closing_) return;
-    self->memory_wait_ = false;
-    if (self->in_frame_ ? self->reserve_frame() : !self->options_.memory_pool->full()) {
+    if (!self || !self->watch_ || self->closing()) return;
+    if (self->input_ == Input::kAwaitingMemory ? self->reserve_frame() : !self->options_.memory_pool->full()) {
       self->resume(kMemory);
     } else if (self->watch_) {
-      self->wait_for_memory();
+      self->retry_for_memory(since);
     }
   });
 }
@@ -353,7 +387,7 @@ void Connection::flush() {
     fail_with(status.error());
     return;
   }
-  if (out_.empty() && closing_) {
+  if (out_.empty() && closing()) {
     close();
     return;
   }
@@ -379,7 +413,6 @@ void Connection::close() {
 
 void Connection::close_after_send() {
   if (!watch_) return;
-  closing_ = true;
   pause(kOwner);
   release_reservation();  // the pool may be destroyed before the last response is sent
   release_frames();

@@ -4,6 +4,12 @@
 // slab, and the rest of the frame is read directly into that slab.
 // Use it only on the reactor's thread. The server or connector that created it keeps it alive. Calls on a closed
 // connection are safe.
+//
+// A connection has three independent states, which assert_state() checks after each read event:
+// - Its lifetime: open -> closing -> closed, or open -> closed. A closing connection only sends. It owns itself, has no
+//   reservation, and never reads again.
+// - Its position in the input: see Input.
+// - The reasons for which reading is paused: see Pause. No frame is delivered while there is one.
 #pragma once
 #include <array>
 #include <cstdint>
@@ -36,6 +42,7 @@ struct ConnectionOptions {
 class Connection : public std::enable_shared_from_this<Connection> {
  public:
   // The reasons for which reading can be paused. Several may apply at once.
+  // Only Connection itself sets and clears kSendQueue and kMemory.
   enum Pause : uint8_t { kExecuting = 1, kSendQueue = 2, kMemory = 4, kOwner = 8, kOrdering = 16, kYield = 32 };
 
   // Takes ownership of `fd`, which must be connected and non-blocking. `tls` has completed its handshake on that
@@ -93,6 +100,21 @@ class Connection : public std::enable_shared_from_this<Connection> {
   size_t frame_bytes() const { return charged_; }
 
  private:
+  // kFirstLength -> kFourLetterWord
+  //   |
+  //   v
+  // kLength -> kAwaitingMemory -> kBody -> kLength
+  // A frame that arrives in one read is delivered in kLength.
+  enum class Input : uint8_t {
+    kFirstLength,     // like kLength, but the four bytes may be a four-letter word
+    kLength,          // header_ has fewer than four bytes
+    kAwaitingMemory,  // partial_ has only the received part of a frame, and reading is paused with kMemory
+    kBody,            // partial_ has the size of the whole frame
+    kFourLetterWord,  // further input is ignored
+  };
+
+  bool closing() const { return self_while_closing_ != nullptr; }
+  void assert_state() const;
   void readable();
   void writable();
   void arm_read() { watch_->arm_read(tls_ ? tls_->read_when() : Watch::When::kReadable); }
@@ -110,6 +132,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void flush();
   void post_flush();
   void wait_for_memory();
+  void retry_for_memory(TimePoint since);
 
   Reactor& reactor_;
   const ConnId id_;
@@ -122,22 +145,16 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::array<std::byte, 4> header_{};
   uint8_t header_have_ = 0;
   uint8_t paused_ = 0;
-  bool busy_ = false;  // true inside read_some() and parse(), which defer sends
-  bool first_frame_ = true;
-  bool four_letter_word_seen_ = false;
-  bool closing_ = false;
-  bool large_frames_ = false;  // the last frame was large, so read ahead less to avoid copying
-  bool memory_wait_ = false;
-  bool hang_up_wait_ = false;
-  bool flush_posted_ = false;
+  Input input_ = Input::kFirstLength;
+  bool busy_ = false;           // true inside read_some() and parse(), which defer sends
+  bool large_frames_ = false;   // the last frame was large, so read ahead less to avoid copying
+  bool hang_up_wait_ = false;   // the timer of await_hang_up() is pending
+  bool flush_posted_ = false;   // the task of post_flush() is pending
   bool made_progress_ = false;  // since the posted flush last ran
-  TimePoint memory_wait_since_;
-  size_t frame_size_ = 0;  // the size of the incomplete frame
+  size_t frame_size_ = 0;       // the size of the incomplete frame
   size_t partial_have_ = 0;
   size_t charged_ = 0;
-  // The incomplete frame. Until memory is reserved, it holds only the received bytes. Afterward it has the full size.
-  Slice partial_;
-  bool in_frame_ = false;
+  Slice partial_;                           // the incomplete frame
   MemoryPool* reservation_pool_ = nullptr;  // the pool in which frame_size_ bytes are reserved
   Slice backlog_;                           // input that was received but not parsed because reading is paused
   size_t backlog_slab_bytes_ = 0;           // the size of the slab that contains backlog_
