@@ -82,10 +82,7 @@ void SocketServer::Impl::update_listener_pause(Bound& bound) {
   bound.socket->pause();
   if (wait == ConnectionQuota::kUntilSlotIsFree) return;
   bound.retry = reactors[0]->after(wait, [weak = weak_from_this()] {
-    const auto self = weak.lock();
-    if (!self) return;
-    for (Bound& b : self->listeners) b.retry = 0;
-    self->update_listener_pause();
+    if (const auto self = weak.lock()) self->update_listener_pause();
   });
 }
 
