@@ -40,6 +40,8 @@ void Stream::readable() {
   for (int i = 0; i < kStreamReadsPerEvent && watch_; ++i) {
     const MutableBytes space = reactor_.receive_scratch();
     const auto n = tls_ ? tls_->receive(space) : plain_.receive(space);
+    const bool end_of_input = !n && n.error().code == Errc::kDisconnected && n.error().detail == 0;  // no errno
+    if (end_of_input && on_end_of_input_ && !closing_) return on_end_of_input_();
     if (!n) return fail_with(n.error());
     // Copy the callback, because it may hand the stream to another owner and be replaced.
     if (const OnBytes callback = on_bytes_; *n > 0 && !closing_) callback(space.first(*n));

@@ -27,6 +27,9 @@ class Stream : public std::enable_shared_from_this<Stream> {
   ~Stream();
   // Starts reading. The optional `on_drained` is called whenever all queued data has been written to the socket.
   void start(OnBytes on_bytes, OnClosed on_closed, std::function<void()> on_drained = {});
+  // Keeps the stream open for sending when the peer closes its side, and calls `callback` instead of on_closed. A peer
+  // that has closed both sides is then detected only by sending to it.
+  void allow_half_close(std::function<void()> callback) { on_end_of_input_ = std::move(callback); }
   // Sends as much as the socket accepts and queues the rest.
   void send(Chain bytes);
   size_t bytes_to_send() const { return out_.bytes(); }
@@ -52,6 +55,7 @@ class Stream : public std::enable_shared_from_this<Stream> {
   OnBytes on_bytes_;
   OnClosed on_closed_;
   std::function<void()> drained_;
+  std::function<void()> on_end_of_input_;  // optional
   bool closing_ = false;
   std::shared_ptr<Stream> self_while_closing_;  // keeps a closing stream alive after its owner has released it
 };

@@ -24,7 +24,8 @@ constexpr net::HttpLimits kConsoleLimits{.header_bytes = 32 << 10,
                                          .body_bytes = 4 << 20,
                                          .connections = 256,
                                          .idle_timeout = ms(60'000),
-                                         .request_timeout = ms(30'000)};
+                                         .request_timeout = ms(30'000),
+                                         .cancel_at_end_of_input = true};
 // Streams must leave connections for other requests. Changes outlive their connections, so calls need a limit too.
 constexpr size_t kStreamsMax = 128, kCallsMax = 64;  // of all holders; of each, without its streams
 constexpr size_t kCallBodyBytesMax = 32 << 20;       // of all calls of one holder

@@ -29,7 +29,6 @@ namespace {
 namespace http = boost::beast::http;
 
 constexpr size_t kPipelinedBytesMax = 64 << 10;  // the input that may wait, in addition to one request header
-constexpr size_t kUncountedOutputMax = 1 << 20;  // of a connection that is closing and has left the server
 constexpr Duration kTimeoutCheckInterval = ms(1000);
 
 std::string http_date(int64_t wall_ms) {
@@ -91,6 +90,12 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
 
   void start() {
     const std::weak_ptr<HttpConnection> weak = weak_from_this();
+    stream_->allow_half_close([weak] {
+      const auto self = weak.lock();
+      if (!self) return;
+      self->input_ended_ = true;
+      self->process_requests();
+    });
     stream_->start(
         [weak](Bytes bytes) {
           if (const auto self = weak.lock()) self->received(as_text(bytes));
@@ -212,7 +217,11 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
            !unparsed_.empty() && parse_some()) {
     }
     processing_ = false;
-    if (requests_ != before && !exchange_ && !released_) resume_requests();
+    if (released_) return;
+    if (requests_ != before && !exchange_) return resume_requests();
+    if (!input_ended_) return;
+    // The client sends no more, so a request that is incomplete now stays incomplete.
+    if (streaming_ || (exchange_ ? server_.limits.cancel_at_end_of_input : unsent_bytes() == 0)) close(true);
   }
 
   // Returns false if more input is needed.
@@ -308,16 +317,16 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
     // Closing while the client still sends would reset the connection, and the client might never see the response.
     if (streaming_) return;
     if (!keep_alive_) {
-      closing_ = unsent_bytes() > kUncountedOutputMax;
+      closing_ = unsent_bytes() > 0;
       if (closing_) return;
       release();
-      return stream_->close_after_send();
+      return stream_->close();
     }
     resume_requests();
   }
 
   void resume_requests() {
-    if (processing_ || unparsed_.empty()) return;
+    if (processing_ || (unparsed_.empty() && !input_ended_)) return;
     // Posted, so that the handler does not run inside the code that completed the previous response.
     server_.reactor.post([weak = weak_from_this()] {
       if (const auto self = weak.lock()) self->process_requests();
@@ -337,8 +346,9 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
   TimePoint active_, request_start_;
   bool head_ = false, keep_alive_ = false, http11_ = true;  // of the current request
   bool processing_ = false, released_ = false;
-  bool closing_ = false;    // it closes when its output has been sent, and counts toward the limits until then
-  bool streaming_ = false;  // the handler has the request, and a part of its body has yet to arrive
+  bool input_ended_ = false;  // the client has closed its sending side
+  bool closing_ = false;      // it closes when its output has been sent, and counts toward the limits until then
+  bool streaming_ = false;    // the handler has the request, and a part of its body has yet to arrive
 };
 
 void HttpExchange::respond(int status, const HttpHeaders& headers, std::string_view body) {

@@ -90,6 +90,9 @@ struct HttpLimits {
   // The handler gets a request as soon as its header is complete, and can reject it before its body takes any memory.
   // body_bytes does not apply; a handler that calls read_body() must enforce its own limit.
   bool stream_bodies = false;
+  // A client that closes its sending side, as `nc -N` does, normally gets its responses. With this option, it cancels
+  // the request that the handler has. That is the only prompt sign that a browser has left.
+  bool cancel_at_end_of_input = false;
 };
 
 class AsyncHttpServer {

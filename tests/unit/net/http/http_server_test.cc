@@ -119,6 +119,23 @@ TEST_CASE("a large body is streamed no faster than the client reads, and the con
   CHECK(client.read(5) == "small");
 }
 
+TEST_CASE("a client that closes its sending side gets the responses to its complete requests") {
+  HttpServerFixture served([](const HttpRequest& request) {
+    return request.path == "/pieces" ? in_pieces() : HttpResponse{200, "text/plain", std::string(9'000'000, 'x')};
+  });
+  net::test::SocketClient client(served.port);
+  client.write("GET /pieces HTTP/1.1\r\nHost: x\r\n\r\nGET /whole HTTP/1.1\r\nHost: x\r\n\r\nGET /incomplete HT");
+  ::shutdown(client.fd(), SHUT_WR);
+  read_head(client);
+  CHECK(read_chunks(client).size() == 9'900'000);
+  read_head(client);
+  CHECK(client.read(9'000'001).size() == 9'000'000);
+
+  net::test::SocketClient silent(served.port);
+  ::shutdown(silent.fd(), SHUT_WR);
+  CHECK(silent.closed_by_peer());
+}
+
 TEST_CASE("clients that do not read share a limit, and the one that holds the most loses its connection") {
   Reactor reactor("http-test");
   reactor.start_thread();
