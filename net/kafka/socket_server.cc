@@ -43,6 +43,8 @@ void SocketServer::Impl::start_handshake(KafkaWorker& worker, int fd, const Addr
                                          const KafkaListenOptions& options, const PortPtr& port) {
   if (!options.tls) return adopt(worker, {fd, nullptr}, peer, options);
   if (!worker.handshakes) worker.handshakes = std::make_unique<TlsHandshakes>(worker.reactor);
+  const size_t budget_bytes = options.unauthenticated_bytes_max;
+  worker.handshakes->set_memory_limit(budget_bytes == 0 ? SIZE_MAX : budget_bytes / in_use);
   worker.handshakes->start(fd, options.tls, {peer, {}},
                            [this, &worker, peer, options, port](Result<SecuredSocket> socket) {
                              if (socket && port->open) return adopt(worker, std::move(*socket), peer, options);

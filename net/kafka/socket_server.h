@@ -31,7 +31,7 @@ struct KafkaListenOptions {
   int64_t idle_ms = 600000;               // connections.max.idle.ms; negative: never
   int64_t process_bytes_max = 0;          // queued.max.request.bytes: request bytes in memory; 0 = no limit
   size_t retained_bytes_max = 0;          // unread responses and parked requests (RetainedMemory); 0 = no limit
-  size_t unauthenticated_bytes_max = 0;   // all memory held by unauthenticated connections; 0 = no limit
+  size_t unauthenticated_bytes_max = 0;   // for TLS handshakes, and again before SASL completes; 0 = no limit
   int64_t stall_ms = 10000;               // time allowed per eighth of a request while others wait for memory
 };
 

@@ -26,6 +26,8 @@ namespace kz::net {
 namespace {
 
 constexpr Duration kTlsHandshakeTimeout = ms(10000);  // the same as Netty
+// How long a handshake may hold its memory while others wait. It needs one or two round trips.
+constexpr Duration kHandshakeStallTimeout = ms(3000);
 // How long a handshake waits for the check of its store files. Then it uses the stores that were loaded last.
 constexpr Duration kStoreCheckTimeout = ms(1000);
 constexpr std::byte kHandshakeRecord{0x16};
@@ -67,13 +69,15 @@ struct TlsHandshakes::Attempt : std::enable_shared_from_this<Attempt> {
   Done done;
   std::optional<Watch> watch;
   std::optional<FileJob> store_check;
-  std::unique_ptr<TlsTransport> tls;  // null on a server until the first byte has identified the peer as a TLS client
+  std::unique_ptr<TlsTransport> tls;  // null on a server until the peer has begun TLS and has been admitted
+  TimePoint admitted_at;
   TimerId timer = 0;
   Mutex mutex;
   bool finished KZ_GUARDED_BY(mutex) = false;  // a lookup must not post to a destroyed reactor
 };
 
 TlsHandshakes::~TlsHandshakes() {
+  if (stall_timer_ != 0) reactor_.cancel(stall_timer_);
   for (const auto& [id, attempt] : attempts_) {
     MutexLock lock(attempt->mutex);
     attempt->finished = true;
@@ -147,13 +151,63 @@ void TlsHandshakes::detect(Attempt& attempt) {
     (void)::send(fd, kProtocolVersionAlert.data(), kProtocolVersionAlert.size(), MSG_NOSIGNAL);
     return end(attempt.id, fail(kTlsRejected, kNoTls));
   }
-  attempt.tls = std::make_unique<TlsTransport>(*attempt.config.context, fd);
+  restart_timeout(attempt);
+  waiting_[client_network(attempt.peer.address.ip())].insert(attempt.id);
+  admit_waiting();
+}
+
+void TlsHandshakes::restart_timeout(Attempt& attempt) {
   reactor_.cancel(attempt.timer);
   attempt.timer = reactor_.after(kTlsHandshakeTimeout, [this, id = attempt.id] {
     attempts_.at(id)->timer = 0;
     end(id, fail(Errc::kTimeout, "TLS handshake"));
   });
-  step(attempt.id);
+}
+
+// The networks take turns, so that a flood from one does not keep the others waiting. Within a network the newest
+// attempt is first, because it would otherwise time out behind a burst of stalled ones.
+void TlsHandshakes::admit_waiting() {
+  const TimePoint now = reactor_.now().mono;
+  while (!waiting_.empty() && running_.size() < running_max_) {
+    auto network = waiting_.upper_bound(last_admitted_network_);
+    if (network == waiting_.end()) network = waiting_.begin();
+    last_admitted_network_ = network->first;
+    Attempt& attempt = *attempts_.at(*network->second.rbegin());
+    leave_budget(attempt);
+
+    attempt.admitted_at = now;
+    running_.emplace(now, attempt.id);
+    attempt.tls = std::make_unique<TlsTransport>(*attempt.config.context, attempt.watch->fd());
+    restart_timeout(attempt);
+    attempt.watch->arm_read(Watch::When::kNow);
+  }
+  if (waiting_.empty() || stall_timer_ != 0) return;
+
+  stall_timer_ = reactor_.at(running_.begin()->first + kHandshakeStallTimeout, [this] { close_stalled(); });
+  if (last_wait_warning_ && now - *last_wait_warning_ < kFailureLogInterval) return;
+  last_wait_warning_ = now;
+  handshake_log().warn(
+      "New TLS handshakes wait for memory, among them one from {}: {} are in progress on this thread. If this "
+      "continues, find the client that opens so many connections",
+      waiting_.begin()->first, running_.size());
+}
+
+// Each handshake that ends here admits a waiting one.
+void TlsHandshakes::close_stalled() {
+  while (!waiting_.empty() && reactor_.now().mono - running_.begin()->first >= kHandshakeStallTimeout) {
+    end(running_.begin()->second, fail(kTlsRejected, "it has stalled while other handshakes wait for memory"));
+  }
+  stall_timer_ = 0;
+  admit_waiting();
+}
+
+// Removes the attempt from running_ or waiting_, if it is in one of them.
+void TlsHandshakes::leave_budget(Attempt& attempt) {
+  if (running_.erase({attempt.admitted_at, attempt.id}) > 0 || waiting_.empty()) return;
+  const auto network = waiting_.find(client_network(attempt.peer.address.ip()));
+  if (network == waiting_.end()) return;
+  network->second.erase(attempt.id);
+  if (network->second.empty()) waiting_.erase(network);
 }
 
 void TlsHandshakes::step(uint64_t id) {
@@ -227,6 +281,8 @@ void TlsHandshakes::end(uint64_t id, Status outcome) {
   }
   reactor_.cancel(attempt->timer);
   attempt->store_check.reset();
+  leave_budget(*attempt);
+  admit_waiting();
   if (outcome) {
     const int fd = attempt->watch->release();
     attempt->watch.reset();

@@ -1,11 +1,16 @@
 // TlsHandshakes runs TLS handshakes, including hostname verification, on connected client or server sockets. With port
 // unification, the first byte selects TLS or plaintext. Use it only on the reactor's thread.
+// The handshakes of a server have a memory budget. Beyond it, new clients wait, and their input is not read.
 // Source: UnifiedServerSocket.java, NettyServerCnxnFactory.DualModeSslHandler, ZKTrustManager.java @ 3.8.0.
 #pragma once
+#include <algorithm>
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
+#include <set>
 #include <string>
+#include <utility>
 
 #include "core/base/result.h"
 #include "net/reactor.h"
@@ -37,6 +42,11 @@ class TlsHandshakes {
   // On an error (kTlsRejected, kDisconnected or kTimeout) the socket has been closed. A server has already logged why.
   using Done = std::move_only_function<void(Result<SecuredSocket>)>;
 
+  // What a client can make a server hold for one handshake. OpenSSL allocates the announced size of a message, up to
+  // 128 KiB and a third more, as soon as it has the header. Its state and its record buffers take the rest.
+  static constexpr size_t kHandshakeBytes = 256 << 10;
+  static constexpr size_t kDefaultBudgetBytes = 64 << 20;
+
   explicit TlsHandshakes(Reactor& reactor) : reactor_(reactor) {}
   ~TlsHandshakes();  // aborts the handshakes in progress without calling their callbacks
   TlsHandshakes(const TlsHandshakes&) = delete;
@@ -48,12 +58,18 @@ class TlsHandshakes {
   size_t size() const { return attempts_.size(); }  // handshakes in progress
   // Ends the oldest handshake of the client_network() that has the most, with kDisconnected. Requires size() > 0.
   void evict();
+  // Sets the budget. One handshake always fits.
+  void set_memory_limit(size_t bytes) { running_max_ = std::max<size_t>(bytes / kHandshakeBytes, 1); }
 
  private:
   struct Attempt;
   void begin(Attempt& attempt, std::shared_ptr<const TlsContext> context);
   void step(uint64_t id);
   void detect(Attempt& attempt);
+  void restart_timeout(Attempt& attempt);
+  void admit_waiting();
+  void close_stalled();
+  void leave_budget(Attempt& attempt);
   void verify_hostname(Attempt& attempt);
   void end(uint64_t id, Status outcome);
   void log_failure(const Attempt& attempt, const Error& why);
@@ -61,6 +77,16 @@ class TlsHandshakes {
   Reactor& reactor_;
   std::map<uint64_t, std::shared_ptr<Attempt>> attempts_;
   uint64_t last_id_ = 0;
+
+  // A server's attempt is waiting from its first byte, and running once it has memory. Attempts wait only while
+  // running_ is full.
+  std::map<std::string, std::set<uint64_t>> waiting_;  // by client_network()
+  std::set<std::pair<TimePoint, uint64_t>> running_;   // with the time of admission
+  size_t running_max_ = kDefaultBudgetBytes / kHandshakeBytes;
+  std::string last_admitted_network_;
+  TimerId stall_timer_ = 0;
+  std::optional<TimePoint> last_wait_warning_;
+
   std::map<std::string, TimePoint> last_logged_;  // when each combination of IP address and reason was last logged
 };
 

@@ -56,6 +56,42 @@ class BareTlsClient {
 
 }  // namespace
 
+TEST_CASE("handshakes beyond the budget wait, and none is closed while they make progress") {
+  Authority ca;
+  KafkaListenOptions options = over_tls(ca);
+  options.unauthenticated_bytes_max = 1;
+  SocketServerFixture f(options);
+  std::atomic<int> served = 0;
+  {
+    std::vector<std::jthread> clients;
+    for (int i = 0; i < 10; ++i) {
+      clients.emplace_back([&] {
+        BareTlsClient client(f.port);
+        client.write(framed("e"));
+        served += client.read(5) == framed("e");
+      });
+    }
+  }
+  CHECK(served == 10);
+}
+
+TEST_CASE("a stalled handshake is closed when another waits for its memory" * doctest::test_suite("slow")) {
+  Authority ca;
+  KafkaListenOptions options = over_tls(ca);
+  options.unauthenticated_bytes_max = TlsHandshakes::kHandshakeBytes;
+  SocketServerFixture f(options);
+  f.server.set_reactors_in_use(1);
+  SocketClient stalled(f.port);
+  stalled.write(std::string_view("\x16\x03\x01\x00\x04\x01\x02\x00\x00", 9));  // announces a ClientHello of 128 KiB
+  REQUIRE(eventually([&] { return f.server.connections() == 1; }));
+
+  BareTlsClient next(f.port);
+  CHECK(stalled.readable(1000));  // its own timeout is much later
+  CHECK(stalled.closed_by_peer());
+  next.write(framed("e"));
+  CHECK(next.read(5) == framed("e"));
+}
+
 TEST_CASE("requests buffered in the TLS layer are processed after the peer disconnects") {
   Authority ca;
   SocketServerFixture f(over_tls(ca));
