@@ -3,7 +3,6 @@
 #include "cmd/process/logging.h"
 
 #include <pthread.h>
-#include <spdlog/async.h>
 #include <spdlog/sinks/base_sink.h>
 #include <spdlog/sinks/dist_sink.h>
 #include <spdlog/sinks/stdout_sinks.h>
@@ -13,12 +12,15 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <condition_variable>
 #include <cstdio>
 #include <cstdlib>
 #include <ctime>
+#include <deque>
 #include <filesystem>
 #include <memory>
 #include <mutex>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -26,15 +28,17 @@
 #include "cmd/process/rolling_file.h"
 #include "core/base/log_levels.h"
 #include "core/text/escape.h"
+#include "net/audit_backlog.h"
 
 namespace kz::cmd {
 namespace {
 
-constexpr size_t kQueueLinesMax = 1024;
+constexpr size_t kQueuedLogBytesMax = 4 << 20;  // of the lines that may be dropped
 
 struct LogRoute {
   std::shared_ptr<spdlog::logger> logger;
   LogLayout layout;
+  bool queued = false;  // the LogQueue writes its lines, and not the thread that logs them
 };
 // By logger name; see find_route(). Set up before any thread logs.
 std::map<std::string, LogRoute, std::less<>> g_routes;
@@ -80,10 +84,109 @@ spdlog::level::level_enum spdlog_level(log::Level level) {
   return static_cast<spdlog::level::level_enum>(level);
 }
 
+bool is_audit_logger(std::string_view name) {
+  return name == "kafka.authorizer.logger" || name.starts_with("org.apache.zookeeper.audit") || name == "kz.ui.audit";
+}
+
+// Writes lines in order on a thread of its own. If they come faster than that, it drops the oldest and logs how many.
+// It never drops an audit line; net::AuditBacklog bounds those. Thread-safe.
+class LogQueue {
+ public:
+  // `root` gets the reports of dropped lines.
+  explicit LogQueue(LogRoute root) : root_(std::move(root)), thread_([this] { run(); }) {
+    ::pthread_setname_np(thread_.native_handle(), "logger");
+  }
+  ~LogQueue() { stop(); }
+
+  void push(const LogRoute& route, const log::Line& line, std::string text) {
+    const bool audit = is_audit_logger(line.logger);
+    const std::lock_guard lock(mutex_);
+    if (stopped_) return;
+    Entry entry{++last_sequence_, route.logger, line.level, std::move(text)};
+    if (audit) {
+      net::AuditBacklog::add(entry.bytes());
+      queued_.audit.push_back(std::move(entry));
+    } else {
+      queued_.make_room();
+      queued_.other_bytes += entry.bytes();
+      queued_.other.push_back(std::move(entry));
+    }
+    wake_.notify_one();
+  }
+
+  // Returns when the queued lines have been written.
+  void stop() {
+    if (const std::lock_guard lock(mutex_); std::exchange(stopped_, true)) return;
+    wake_.notify_one();
+    thread_.join();
+  }
+
+ private:
+  struct Entry {
+    uint64_t sequence;
+    std::shared_ptr<spdlog::logger> logger;
+    log::Level level;
+    std::string text;
+    size_t bytes() const { return sizeof(Entry) + text.capacity(); }
+  };
+
+  struct Batch {
+    std::deque<Entry> audit, other;
+    size_t other_bytes = 0;
+    uint64_t dropped = 0;
+
+    bool empty() const { return audit.empty() && other.empty(); }
+    void make_room() {
+      for (; other_bytes > kQueuedLogBytesMax; other.pop_front()) {
+        other_bytes -= other.front().bytes();
+        ++dropped;
+      }
+    }
+  };
+
+  void run() {
+    while (true) {
+      std::unique_lock lock(mutex_);
+      wake_.wait(lock, [this] { return stopped_ || !queued_.empty(); });
+      if (queued_.empty()) return;
+      Batch batch = std::exchange(queued_, {});
+      lock.unlock();
+      write(batch);
+    }
+  }
+
+  void write(Batch& batch) const {
+    if (batch.dropped > 0) {
+      const std::string report =
+          fmt::format("{} log lines were dropped because they came faster than they could be written", batch.dropped);
+      root_.logger->log(spdlog::level::warn, line_text({log::Level::kWarn, "", "kz", report}, root_.layout));
+    }
+    while (!batch.empty()) {
+      const bool audit =
+          batch.other.empty() || (!batch.audit.empty() && batch.audit.front().sequence < batch.other.front().sequence);
+      std::deque<Entry>& entries = audit ? batch.audit : batch.other;
+      const Entry& entry = entries.front();
+      entry.logger->log(spdlog_level(entry.level), entry.text);
+      if (audit) net::AuditBacklog::remove(entry.bytes());
+      entries.pop_front();
+    }
+  }
+
+  const LogRoute root_;
+  std::mutex mutex_;
+  std::condition_variable wake_;
+  Batch queued_;
+  uint64_t last_sequence_ = 0;
+  bool stopped_ = false;
+  std::thread thread_;  // last, because it uses the other members
+};
+std::unique_ptr<LogQueue> g_log_queue;  // null in a tool
+
 void sink(const log::Line& line) {
   if (g_routes.empty()) return;
   const LogRoute& route = find_route(g_routes, line.logger);
   const std::string text = line_text(line, route.layout);
+  if (route.queued) return g_log_queue->push(route, line, as_one_entry(text));
   // core/base/log.h has already applied the logger's level. This one is for the thresholds and for JournalSink.
   route.logger->log(spdlog_level(line.level), g_is_tool ? escape_controls(text) : as_one_entry(text));
 }
@@ -133,9 +236,8 @@ class SizedFile final : public spdlog::sinks::base_sink<std::mutex> {
   RollingFile file_;
 };
 
-std::shared_ptr<spdlog::logger> asynchronous(std::vector<spdlog::sink_ptr> sinks) {
-  auto logger = std::make_shared<spdlog::async_logger>("kz", sinks.begin(), sinks.end(), spdlog::thread_pool(),
-                                                       spdlog::async_overflow_policy::overrun_oldest);
+std::shared_ptr<spdlog::logger> server_logger(std::vector<spdlog::sink_ptr> sinks) {
+  auto logger = std::make_shared<spdlog::logger>("kz", sinks.begin(), sinks.end());
   logger->set_pattern("%v");
   logger->set_level(spdlog::level::trace);
   logger->flush_on(spdlog::level::trace);
@@ -241,12 +343,12 @@ std::string log_timestamp() {
 
 void start_server_logging(const ServerLog& to) {
   g_myid = to.myid;
-  spdlog::init_thread_pool(kQueueLinesMax, 1, [] { ::pthread_setname_np(::pthread_self(), "logger"); });
   const LogRouting routing = to.log4j ? *to.log4j : default_routing(to);
   LogSinks sinks(to);
   for (const auto& [name, appenders] : routing.appenders) {
-    g_routes[name] = {asynchronous(sinks.of(appenders)), to.layout};
+    g_routes[name] = {server_logger(sinks.of(appenders)), to.layout, true};
   }
+  g_log_queue = std::make_unique<LogQueue>(find_route(g_routes, log::kRootLogger));
   install(routing.levels);
   const log::Logger logger("kz");
 #ifndef __OPTIMIZE__
@@ -288,16 +390,8 @@ void start_tool_logging(LogLayout layout, log::Level level) {
 
 void stop_logging() {
   log::set_sink(nullptr);
-  if (!g_routes.empty()) {
-    if (auto pool = spdlog::thread_pool(); pool && pool->overrun_counter() > 0) {
-      find_route(g_routes, log::kRootLogger)
-          .logger->log(spdlog::level::warn,
-                       fmt::format("{} log lines were dropped because they came faster than they could be written",
-                                   pool->overrun_counter()));
-    }
-  }
+  if (g_log_queue) g_log_queue->stop();
   g_routes.clear();
-  spdlog::shutdown();
 }
 
 }  // namespace kz::cmd

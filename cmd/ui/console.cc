@@ -15,6 +15,7 @@
 #include "core/broker/topic_name.h"
 #include "core/record_schema/exact_json.h"
 #include "core/text/host_port.h"
+#include "net/audit_backlog.h"
 #include "net/http/http_server.h"
 
 namespace kz::cmd::ui {
@@ -184,6 +185,10 @@ class Console::Server {
     if (!is_same_origin(request, public_urls_)) {
       return api_failure(ApiErrc::kCrossOrigin, "The request comes from another site",
                          "behind a proxy, start the console with --public-url URL");
+    }
+    if (net::AuditBacklog::delays_client(false)) {
+      return api_failure(ApiErrc::kAuditLogFailed, "The console cannot write its audit lines to standard output",
+                         "make sure that the output is read, or set `audit-log`");
     }
     KZ_TRY(RouteMatch match, find_route(request.method, path));
     const Route& route = *match.route;

@@ -42,8 +42,8 @@ constexpr Option kUiOptions[] = {
      .repeatable = true},
     {"read-only", ArgKind::kFlag, "", "Reject all changes and all producing, whatever the user's roles."},
     {"audit-log", ArgKind::kString, "FILE",
-     "Append the audit lines to this file instead of standard output, which drops lines under overload. The file "
-     "rolls at 10 MB, and ten old files are kept."},
+     "Append the audit lines to this file instead of standard output. The file rolls at 10 MB, and ten old files are "
+     "kept."},
     {.name = "sign-on-proxy",
      .kind = ArgKind::kString,
      .metavar = "IP",

@@ -6,6 +6,7 @@
 
 #include "core/base/check.h"
 #include "core/bytes/reader.h"
+#include "net/audit_backlog.h"
 #include "net/kafka/socket_server_impl.h"
 
 namespace kz::net {
@@ -240,7 +241,13 @@ void KafkaConnection::start_next_request() {
     if (executing()) return;
     // Run it in a later event, because the caller may be processing the frames of another connection.
     reactor().post([self = std::static_pointer_cast<KafkaConnection>(shared_from_this())] {
-      if (self->closed() || self->throttled() || !self->held_) return;
+      if (self->closed() || self->throttled() || self->executing() || !self->held_) return;
+      if (self->waits_for_audit_log()) {
+        self->reactor().after(AuditBacklog::kRetryInterval, [weak = std::weak_ptr(self)] {
+          if (const auto waiting = weak.lock()) waiting->start_next_request();
+        });
+        return;
+      }
       self->charge(self->held_->size());
       self->execute(*std::exchange(self->held_, std::nullopt));
       self->resume(kOrdering);
@@ -251,12 +258,17 @@ void KafkaConnection::start_next_request() {
   if (!executing() || (next_may_start_ && below_limits)) resume(kExecuting);
 }
 
+// Logins and replication wait only for lines of their own.
+bool KafkaConnection::waits_for_audit_log() const {
+  return (audited_ || traffic_class_ == TrafficClass::kClient) && AuditBacklog::delays_client(audited_);
+}
+
 void KafkaConnection::on_frame(Slice frame) {
-  if (executing() && !session_->may_overlap(frame.bytes())) {
+  if (waits_for_audit_log() || (executing() && !session_->may_overlap(frame.bytes()))) {
     release_frames(frame.size());  // it may wait a long time, so do not block the pool
     held_ = std::move(frame);
     pause(kOrdering);
-    return;
+    return start_next_request();
   }
   execute(std::move(frame));
 }
@@ -273,9 +285,11 @@ void KafkaConnection::execute(Slice frame) {
   request.reactor = &reactor();
   request.reply = std::make_shared<ReplyOnce>(std::move(self), number);
   const TimePoint event_start = request.now.mono;
+  const uint64_t audit_lines = AuditBacklog::lines_of_thread();
   in_request_ = true;
   session_->on_request(std::move(request));
   in_request_ = false;
+  audited_ = AuditBacklog::lines_of_thread() != audit_lines;
   if (closed()) return;
   if (session_->traffic_class() != traffic_class_) join_budget();
   yield_if_slow(event_start);

@@ -81,6 +81,7 @@ class KafkaConnection final : public Connection {
   void send(Response response);
   void mute_for(Duration time);
   void start_next_request();
+  bool waits_for_audit_log() const;
 
   const size_t frame_max_;
   const ConnectionInfo info_;
@@ -91,13 +92,14 @@ class KafkaConnection final : public Connection {
   uint32_t next_request_ = 0;
   bool next_may_start_ = false;
   std::vector<Response> out_of_order_;  // responses that wait for an earlier response
-  std::optional<Slice> held_;           // a request that must wait until all earlier requests complete
+  std::optional<Slice> held_;           // a request that waits for all earlier requests, and for the audit log
   TimePoint throttled_until_;
   std::vector<InFlight> in_flight_;    // from first_waiting_ on
   std::optional<SentResponse> timed_;  // the response whose sending is being timed
   TimePoint timed_since_;
   int16_t timed_api_key_ = -1;  // of the last timed response
   bool in_request_ = false;     // true inside ClientSession::on_request
+  bool audited_ = false;        // the last request caused a line in the authorizer log
   TrafficClass traffic_class_ = TrafficClass::kClient;
   std::optional<RetainedMemory::Account> account_;  // empty when closed
 };

@@ -6,7 +6,10 @@
 
 #include "core/base/file_descriptor.h"
 #include "core/base/log.h"
+#include "core/bytes/reader.h"
 #include "core/tls/x500_name.h"
+#include "core/zk/pipeline/audited.h"
+#include "net/audit_backlog.h"
 #include "net/connection.h"
 #include "net/listener.h"
 
@@ -72,7 +75,18 @@ class ZkConnection final : public Connection {
  private:
   void on_frame(Slice frame) override {
     release_frames();  // the handler does its own accounting from here on
+    Reader header(frame.bytes());
+    header.i32();  // the xid
+    const bool audited = zk::audited(static_cast<zk::OpCode>(header.i32()));
     if (const auto owner = owner_.lock()) owner->handler.on_frame(id(), std::move(frame));
+    wait_for_audit_log(audited);
+  }
+  void wait_for_audit_log(bool audited) {
+    if (closed() || !AuditBacklog::delays_client(audited)) return resume(kYield);
+    pause(kYield);
+    reactor().after(AuditBacklog::kRetryInterval, [weak = weak_from_this(), audited] {
+      if (const auto self = weak.lock()) static_cast<ZkConnection&>(*self).wait_for_audit_log(audited);
+    });
   }
   void on_starved() override {
     if (const auto owner = owner_.lock()) owner->close_stalled();

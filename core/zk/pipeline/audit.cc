@@ -6,6 +6,7 @@
 #include "core/base/log.h"
 #include "core/text/join.h"
 #include "core/text/log_field.h"
+#include "core/zk/pipeline/audited.h"
 #include "core/zk/protocol/multi.h"
 
 namespace kz::zk {
@@ -40,23 +41,6 @@ std::string users_of(const Ids& ids, const ZooConfig& config) {
     if (user.find_first_not_of(" \t") != std::string::npos) append_separated(out, ",", user);
   }
   return out;
-}
-
-bool audited(OpCode op) {
-  switch (op) {
-    case OpCode::kCreate:
-    case OpCode::kCreate2:
-    case OpCode::kCreateTtl:  // its request begins like a CreateRequest
-    case OpCode::kCreateContainer:
-    case OpCode::kDelete:
-    case OpCode::kSetData:
-    case OpCode::kSetAcl:
-    case OpCode::kMulti:
-    case OpCode::kReconfig:
-      return true;
-    default:
-      return false;
-  }
 }
 
 // Writes regardless of the server's log level.

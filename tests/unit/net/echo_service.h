@@ -8,6 +8,7 @@
 #include <set>
 
 #include "core/base/file_descriptor_budget.h"
+#include "net/audit_backlog.h"
 #include "net/kafka/socket_server.h"
 #include "tests/unit/net/socket_client.h"
 
@@ -26,10 +27,13 @@ namespace kz::net::test {
 // t: echo from another thread
 // f: respond with file pieces
 // b: echo and become an inter-broker connection
+// a: echo and add kAuditBytes to the AuditBacklog
 // z: block the reactor for 20 ms
 // Connections on the listener named SASL are unauthenticated.
 class EchoService final : public RequestService {
  public:
+  static constexpr size_t kAuditBytes = AuditBacklog::kAuditedClientsWaitBytes + 1;
+
   // The reactors must outlive every reply that is still to be sent.
   void join_threads() {
     std::lock_guard lock(mutex_);
@@ -84,6 +88,9 @@ class EchoService final : public RequestService {
       case 's':
       case 'S':
         r.reply->throttle(text[0] == 's' ? ms(300) : kNever);
+        return r.reply->send(Chain(r.frame));
+      case 'a':
+        AuditBacklog::add(kAuditBytes);
         return r.reply->send(Chain(r.frame));
       case 'd':
         return;
