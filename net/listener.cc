@@ -13,7 +13,6 @@ namespace kz::net {
 namespace {
 constexpr int kAcceptsPerEvent = 64;
 constexpr Duration kAcceptRetry = ms(100);  // when the process is out of file descriptors
-constexpr Duration kAcceptWarningInterval = ms(60'000);
 const log::Logger& listener_log() {
   static const log::Logger l("kz.net.Listener");
   return l;
@@ -66,9 +65,7 @@ bool Listener::has_spare_file_descriptors() const {
 }
 
 void Listener::wait_for_descriptors(int error_number) {
-  const TimePoint now = reactor_.now().mono;
-  if (!waiting_ && (last_warning_ == TimePoint{} || now - last_warning_ > kAcceptWarningInterval)) {
-    last_warning_ = now;
+  if (!waiting_ && warning_.is_due(reactor_.now().mono)) {
     if (error_number == EMFILE) {
       listener_log().warn(
           "Too many open files: new connections wait until others are closed. The limit is {} file descriptors, of "

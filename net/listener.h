@@ -10,6 +10,7 @@
 #include "core/base/lifetime.h"
 #include "net/reactor.h"
 #include "net/socket.h"
+#include "net/warning_interval.h"
 #include "net/watch.h"
 
 namespace kz::net {
@@ -34,7 +35,7 @@ class Listener {
   Watch watch_;
   bool started_ = false, paused_ = false;
   bool waiting_ = false;  // waiting for free file descriptors
-  TimePoint last_warning_;
+  WarningInterval warning_;
   Lifetime lifetime_;
 };
 

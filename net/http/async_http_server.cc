@@ -10,10 +10,12 @@
 
 #include "core/base/client_network.h"
 #include "core/base/largest_holder.h"
+#include "core/base/log.h"
 #include "core/text/text.h"
 #include "core/tls/x500_name.h"
 #include "net/listener.h"
 #include "net/stream.h"
+#include "net/warning_interval.h"
 
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wconversion"
@@ -61,7 +63,8 @@ struct AsyncHttpServer::Impl {
 
   void accepted(SecuredSocket socket, const Address& peer);
   bool make_room(const std::string& network);
-  void close_largest(size_t (HttpConnection::*held)() const);
+  void close_largest(size_t (HttpConnection::*held)() const, std::string_view limit);
+  void warn_of_limit(const std::string& network, std::string_view limit);
   void limit_input();
   void limit_output();
   void check_timeouts();
@@ -76,6 +79,7 @@ struct AsyncHttpServer::Impl {
   TlsConfig tls;
   TlsHandshakes handshakes{reactor};
   int64_t plain_connections = 0;
+  WarningInterval limit_warning;
 };
 
 // Owned by the server until it closes. Callers hold a reference while they call a method.
@@ -392,6 +396,12 @@ size_t HttpExchange::unsent_bytes() const {
   return connection ? connection->unsent_bytes() : 0;
 }
 
+void AsyncHttpServer::Impl::warn_of_limit(const std::string& network, std::string_view limit) {
+  if (!limit_warning.is_due(reactor.now().mono)) return;
+  log::Logger("kz.net.HttpServer")
+      .warn("Closing an HTTP connection from {}: the port is at its limit for {}", network, limit);
+}
+
 bool AsyncHttpServer::Impl::make_room(const std::string& network) {
   if (connections.size() < limits.connections) return true;
   // A flood of silent connections from many addresses must not displace the users behind one proxy.
@@ -405,6 +415,7 @@ bool AsyncHttpServer::Impl::make_room(const std::string& network) {
     return std::pair(counts.at(connection->network()) != counts.at(largest),
                      connection->idle_since().value_or(TimePoint::max()));
   });
+  warn_of_limit(victim->network(), "connections");
   // A request in progress gives way only to a client that holds less.
   if (!victim->idle_since() && counts.at(network) == counts.at(largest)) return false;
   victim->close(true);
@@ -412,7 +423,7 @@ bool AsyncHttpServer::Impl::make_room(const std::string& network) {
 }
 
 // Closes the connection that holds the most in the network that holds the most.
-void AsyncHttpServer::Impl::close_largest(size_t (HttpConnection::*held)() const) {
+void AsyncHttpServer::Impl::close_largest(size_t (HttpConnection::*held)() const, std::string_view limit) {
   Holdings bytes;
   for (const auto& connection : connections) bytes[connection->network()] += std::invoke(held, connection);
   const std::string& largest = largest_holder(bytes).first;
@@ -420,11 +431,12 @@ void AsyncHttpServer::Impl::close_largest(size_t (HttpConnection::*held)() const
       *std::ranges::max_element(connections, {}, [&](const auto& connection) {
         return std::pair(connection->network() == largest, std::invoke(held, connection));
       });
+  warn_of_limit(largest, limit);
   victim->close(true);
 }
 
 void AsyncHttpServer::Impl::limit_input() {
-  while (input_bytes > limits.input_bytes) close_largest(&HttpConnection::input_bytes);
+  while (input_bytes > limits.input_bytes) close_largest(&HttpConnection::input_bytes, "incomplete requests");
 }
 
 void AsyncHttpServer::Impl::limit_output() {
@@ -435,7 +447,7 @@ void AsyncHttpServer::Impl::limit_output() {
       largest = std::max(largest, connection->unsent_bytes());
     }
     if (total - largest <= limits.output_bytes) return;
-    close_largest(&HttpConnection::unsent_bytes);
+    close_largest(&HttpConnection::unsent_bytes, "unread responses");
   }
 }
 

@@ -156,7 +156,15 @@ void KafkaConnection::park(uint32_t request, size_t bytes) {
   if (!in_request_) update_account();
 }
 
-void KafkaConnection::on_starved() { server_->close_stalled(); }
+void KafkaConnection::on_starved() {
+  if (server_->memory_warning.is_due(reactor().now().mono)) {
+    server_->logger.warn(
+        "Not reading from {} until memory for requests is free. If this continues, check the disks, or raise "
+        "queued.max.request.bytes",
+        describe());
+  }
+  server_->close_stalled();
+}
 
 void KafkaConnection::on_closed(Error why, std::string) {
   if (why.code == Errc::kTooLarge) {
@@ -242,12 +250,7 @@ void KafkaConnection::start_next_request() {
     // Run it in a later event, because the caller may be processing the frames of another connection.
     reactor().post([self = std::static_pointer_cast<KafkaConnection>(shared_from_this())] {
       if (self->closed() || self->throttled() || self->executing() || !self->held_) return;
-      if (self->waits_for_audit_log()) {
-        self->reactor().after(AuditBacklog::kRetryInterval, [weak = std::weak_ptr(self)] {
-          if (const auto waiting = weak.lock()) waiting->start_next_request();
-        });
-        return;
-      }
+      if (self->waits_for_audit_log()) return self->retry_after_audit_log();
       self->charge(self->held_->size());
       self->execute(*std::exchange(self->held_, std::nullopt));
       self->resume(kOrdering);
@@ -261,6 +264,15 @@ void KafkaConnection::start_next_request() {
 // Logins and replication wait only for lines of their own.
 bool KafkaConnection::waits_for_audit_log() const {
   return (audited_ || traffic_class_ == TrafficClass::kClient) && AuditBacklog::delays_client(audited_);
+}
+
+void KafkaConnection::retry_after_audit_log() {
+  if (server_->audit_warning.is_due(reactor().now().mono)) {
+    server_->logger.warn("Not reading from {} until the audit lines are written to the authorizer log", describe());
+  }
+  reactor().after(AuditBacklog::kRetryInterval, [weak = weak_from_this()] {
+    if (const auto self = std::static_pointer_cast<KafkaConnection>(weak.lock())) self->start_next_request();
+  });
 }
 
 void KafkaConnection::on_frame(Slice frame) {

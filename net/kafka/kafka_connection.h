@@ -82,6 +82,7 @@ class KafkaConnection final : public Connection {
   void mute_for(Duration time);
   void start_next_request();
   bool waits_for_audit_log() const;
+  void retry_after_audit_log();
 
   const size_t frame_max_;
   const ConnectionInfo info_;

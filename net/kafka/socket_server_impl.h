@@ -11,6 +11,7 @@
 #include "net/kafka/kafka_connection.h"
 #include "net/listener.h"
 #include "net/tls/tls_handshake.h"
+#include "net/warning_interval.h"
 
 namespace kz::net {
 
@@ -82,6 +83,7 @@ struct SocketServer::Impl : std::enable_shared_from_this<SocketServer::Impl> {
   std::atomic<size_t> in_use{1};  // the number of workers that get new connections
   ConnectionQuota quota;
   std::atomic<int64_t> stalled_checked_ns{0};
+  WarningInterval memory_warning, audit_warning;
 };
 
 }  // namespace kz::net

@@ -184,8 +184,7 @@ void TlsHandshakes::admit_waiting() {
   if (waiting_.empty() || stall_timer_ != 0) return;
 
   stall_timer_ = reactor_.at(running_.begin()->first + kHandshakeStallTimeout, [this] { close_stalled(); });
-  if (last_wait_warning_ && now - *last_wait_warning_ < kFailureLogInterval) return;
-  last_wait_warning_ = now;
+  if (!wait_warning_.is_due(now)) return;
   handshake_log().warn(
       "New TLS handshakes wait for memory, among them one from {}: {} are in progress on this thread. If this "
       "continues, find the client that opens so many connections",

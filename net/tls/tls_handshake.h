@@ -7,7 +7,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -16,6 +15,7 @@
 #include "net/reactor.h"
 #include "net/socket.h"
 #include "net/tls/tls.h"
+#include "net/warning_interval.h"
 
 namespace kz::net {
 
@@ -85,7 +85,7 @@ class TlsHandshakes {
   size_t running_max_ = kDefaultBudgetBytes / kHandshakeBytes;
   std::string last_admitted_network_;
   TimerId stall_timer_ = 0;
-  std::optional<TimePoint> last_wait_warning_;
+  WarningInterval wait_warning_;
 
   std::map<std::string, TimePoint> last_logged_;  // when each combination of IP address and reason was last logged
 };

@@ -12,6 +12,7 @@
 #include "net/audit_backlog.h"
 #include "net/connection.h"
 #include "net/listener.h"
+#include "net/warning_interval.h"
 
 namespace kz::net {
 namespace {
@@ -48,6 +49,7 @@ struct ZkServerConnections::Impl : std::enable_shared_from_this<ZkServerConnecti
   std::vector<std::weak_ptr<ZkConnection>> closing;
   std::map<std::string, int32_t> per_ip;  // includes TLS handshakes in progress
   ZkConnectionCounts counts;
+  WarningInterval memory_warning, audit_warning;
   TlsHandshakes handshakes{reactor};
 };
 
@@ -84,12 +86,20 @@ class ZkConnection final : public Connection {
   void wait_for_audit_log(bool audited) {
     if (closed() || !AuditBacklog::delays_client(audited)) return resume(kYield);
     pause(kYield);
+    if (const auto owner = owner_.lock(); owner && owner->audit_warning.is_due(reactor().now().mono)) {
+      client_port_log().warn("Not reading from /{}:{} until the audit lines are written", peer_ip, peer_port);
+    }
     reactor().after(AuditBacklog::kRetryInterval, [weak = weak_from_this(), audited] {
       if (const auto self = weak.lock()) static_cast<ZkConnection&>(*self).wait_for_audit_log(audited);
     });
   }
   void on_starved() override {
-    if (const auto owner = owner_.lock()) owner->close_stalled();
+    const auto owner = owner_.lock();
+    if (!owner) return;
+    if (owner->memory_warning.is_due(reactor().now().mono)) {
+      client_port_log().warn("Not reading from /{}:{} until memory for requests is free", peer_ip, peer_port);
+    }
+    owner->close_stalled();
   }
   void on_four_letter_word(std::string word, std::string args) override {
     if (const auto owner = owner_.lock()) owner->handler.on_four_letter(id(), word, args);
