@@ -26,8 +26,8 @@ namespace kz::net {
 namespace {
 
 constexpr Duration kTlsHandshakeTimeout = ms(10000);  // the same as Netty
-// How long a handshake may hold its memory while others wait. It needs one or two round trips.
-constexpr Duration kHandshakeStallTimeout = ms(3000);
+// How long a client may take for its part of a handshake while others wait. That part is one round trip.
+constexpr Duration kHandshakeStallTimeout = ms(5000);
 // How long a handshake waits for the check of its store files. Then it uses the stores that were loaded last.
 constexpr Duration kStoreCheckTimeout = ms(1000);
 constexpr std::byte kHandshakeRecord{0x16};
@@ -70,10 +70,18 @@ struct TlsHandshakes::Attempt : std::enable_shared_from_this<Attempt> {
   std::optional<Watch> watch;
   std::optional<FileJob> store_check;
   std::unique_ptr<TlsTransport> tls;  // null on a server until the peer has begun TLS and has been admitted
-  TimePoint admitted_at;
+  TimePoint running_since;            // its key in running_
+  bool has_stepped = false;
   TimerId timer = 0;
   Mutex mutex;
   bool finished KZ_GUARDED_BY(mutex) = false;  // a lookup must not post to a destroyed reactor
+
+  // The time that a busy server takes to read the client's input is not a stall by the client.
+  void restart_stall_time(std::set<std::pair<TimePoint, uint64_t>>& running, TimePoint now) {
+    if (running.erase({running_since, id}) == 0) return;
+    running_since = now;
+    running.emplace(now, id);
+  }
 };
 
 TlsHandshakes::~TlsHandshakes() {
@@ -175,7 +183,7 @@ void TlsHandshakes::admit_waiting() {
     Attempt& attempt = *attempts_.at(*network->second.rbegin());
     leave_budget(attempt);
 
-    attempt.admitted_at = now;
+    attempt.running_since = now;
     running_.emplace(now, attempt.id);
     attempt.tls = std::make_unique<TlsTransport>(*attempt.config.context, attempt.watch->fd());
     restart_timeout(attempt);
@@ -194,7 +202,12 @@ void TlsHandshakes::admit_waiting() {
 // Each handshake that ends here admits a waiting one.
 void TlsHandshakes::close_stalled() {
   while (!waiting_.empty() && reactor_.now().mono - running_.begin()->first >= kHandshakeStallTimeout) {
-    end(running_.begin()->second, fail(kTlsRejected, "it has stalled while other handshakes wait for memory"));
+    Attempt& oldest = *attempts_.at(running_.begin()->second);
+    if (std::byte next{}; ::recv(oldest.watch->fd(), &next, 1, MSG_PEEK) > 0) {
+      oldest.restart_stall_time(running_, reactor_.now().mono);
+    } else {
+      end(oldest.id, fail(kTlsRejected, "it has stalled while other handshakes wait for memory"));
+    }
   }
   stall_timer_ = 0;
   admit_waiting();
@@ -202,7 +215,7 @@ void TlsHandshakes::close_stalled() {
 
 // Removes the attempt from running_ or waiting_, if it is in one of them.
 void TlsHandshakes::leave_budget(Attempt& attempt) {
-  if (running_.erase({attempt.admitted_at, attempt.id}) > 0 || waiting_.empty()) return;
+  if (running_.erase({attempt.running_since, attempt.id}) > 0 || waiting_.empty()) return;
   const auto network = waiting_.find(client_network(attempt.peer.address.ip()));
   if (network == waiting_.end()) return;
   network->second.erase(attempt.id);
@@ -213,6 +226,7 @@ void TlsHandshakes::step(uint64_t id) {
   const auto attempt = attempts_.at(id);
   if (!attempt->tls) return detect(*attempt);
   const auto done = attempt->tls->handshake();
+  if (!std::exchange(attempt->has_stepped, true)) attempt->restart_stall_time(running_, reactor_.clock());
   if (!done) {
     const bool client = attempt->config.context->side() == TlsSide::kClient;
     if (client && done.error().code == Errc::kDisconnected) {
