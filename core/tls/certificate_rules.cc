@@ -1,8 +1,11 @@
 #include "core/tls/certificate_rules.h"
 
+#include <openssl/err.h>
 #include <openssl/x509v3.h>
 
+#include <algorithm>
 #include <memory>
+#include <utility>
 
 #include "core/text/text.h"
 #include "core/tls/key_store.h"
@@ -38,34 +41,174 @@ bool matches_dns_name(std::string_view host, std::string_view pattern) {
   return !host.substr(before.size(), host.size() - before.size() - after.size()).contains('.');
 }
 
+// Returns the first certificate in the trust store that has this subject and satisfies the predicate, or null.
+template <class Predicate>
+Certificate find_trusted(X509_STORE_CTX* chain, const X509_NAME* subject, Predicate predicate) {
+  STACK_OF(X509)* const trusted = X509_STORE_CTX_get1_certs(chain, subject);
+  Certificate found;
+  for (int i = 0; !found && i < sk_X509_num(trusted); ++i) {
+    X509* const candidate = sk_X509_value(trusted, i);
+    if (predicate(candidate) && X509_up_ref(candidate) == 1) found.reset(candidate);
+  }
+  sk_X509_pop_free(trusted, X509_free);
+  return found;
+}
+
+bool is_in_trust_store(X509_STORE_CTX* chain, const X509* certificate) {
+  const auto same = [certificate](const X509* trusted) { return X509_cmp(trusted, certificate) == 0; };
+  return find_trusted(chain, X509_get_subject_name(certificate), same) != nullptr;
+}
+
+// Whether `issuer` is valid now and has signed `certificate`.
+bool is_current_signer(X509* issuer, X509* certificate) {
+  ERR_set_mark();  // a wrong candidate is no error of the handshake
+  const bool result = X509_cmp_timeframe(nullptr, X509_get0_notBefore(issuer), X509_get0_notAfter(issuer)) == 0 &&
+                      X509_check_issued(issuer, certificate) == X509_V_OK &&
+                      X509_verify(certificate, X509_get0_pubkey(issuer)) == 1;
+  ERR_pop_to_mark();
+  return result;
+}
+
+// A CA that gets a new key often keeps its name. Without key identifiers, OpenSSL tries only one of the two.
+int find_trusted_issuer(X509** issuer, X509_STORE_CTX* chain, X509* certificate) {
+  const int status = X509_STORE_CTX_get1_issuer(issuer, chain, certificate);
+  if (status != 1) return status;
+  Certificate other = find_trusted(chain, X509_get_issuer_name(certificate), [&](X509* candidate) {
+    return X509_cmp(candidate, *issuer) != 0 && is_current_signer(candidate, certificate);
+  });
+  if (other && !is_current_signer(*issuer, certificate)) X509_free(std::exchange(*issuer, other.release()));
+  return 1;
+}
+
+// OpenSSL also takes keyCertSign or a Netscape type for the mark of a trusted CA. Version 1 has no extensions.
+bool is_marked_as_ca(X509* certificate) {
+  constexpr int kByBasicConstraints = 1, kSelfSignedVersion1 = 3;
+  const int kind = X509_check_ca(certificate);
+  return kind == kByBasicConstraints || kind == kSelfSignedVersion1;
+}
+
+// Source: jdk.certpath.disabledAlgorithms.
+bool has_short_key(const X509* certificate) {
+  const EVP_PKEY* const key = X509_get0_pubkey(certificate);
+  if (key == nullptr) return true;
+  const bool elliptic = EVP_PKEY_is_a(key, "EC") || EVP_PKEY_is_a(key, "ED25519") || EVP_PKEY_is_a(key, "ED448");
+  return EVP_PKEY_get_bits(key) < (elliptic ? 224 : 1024);
+}
+
+// OpenSSL takes a certificate that has the name of its CA, and no key identifiers, for self-signed. It then checks
+// neither the signature nor the CA, so this function does.
+bool is_signed_by_ca_of_same_name(X509_STORE_CTX* chain, X509* peer) {
+  constexpr int kSecurityBitsMin = 80;  // of OpenSSL's security level 1, which excludes SHA-1 and MD5
+  int bits = 0;
+  if (X509_get_signature_info(peer, nullptr, nullptr, &bits, nullptr) != 1 || bits < kSecurityBitsMin) return false;
+  const auto is_its_ca = [peer](X509* ca) {
+    return is_marked_as_ca(ca) && !has_short_key(ca) && X509_get_ext_by_NID(ca, NID_name_constraints, -1) < 0 &&
+           is_current_signer(ca, peer);
+  };
+  return find_trusted(chain, X509_get_issuer_name(peer), is_its_ca) != nullptr;
+}
+
+// Whether Java accepts the current certificate despite the error that OpenSSL reports for it.
+bool is_ignored_by_java(X509_STORE_CTX* chain) {
+  switch (X509_STORE_CTX_get_error(chain)) {
+    case X509_V_ERR_INVALID_PURPOSE:  // usage_error() replaces this check
+      return true;
+    case X509_V_ERR_PATH_LENGTH_EXCEEDED:
+    case X509_V_ERR_UNHANDLED_CRITICAL_EXTENSION:
+      return X509_STORE_CTX_get_error_depth(chain) >= X509_STORE_CTX_get_num_untrusted(chain);
+    case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
+      return is_signed_by_ca_of_same_name(chain, X509_STORE_CTX_get0_cert(chain));
+    default:
+      return false;
+  }
+}
+
+bool has_policy_qualifiers(const X509* certificate) {
+  const std::unique_ptr<CERTIFICATEPOLICIES, Freed<CERTIFICATEPOLICIES_free>> policies(
+      static_cast<CERTIFICATEPOLICIES*>(X509_get_ext_d2i(certificate, NID_certificate_policies, nullptr, nullptr)));
+  for (int i = 0; i < sk_POLICYINFO_num(policies.get()); ++i) {
+    if (sk_POLICYQUALINFO_num(sk_POLICYINFO_value(policies.get(), i)->qualifiers) > 0) return true;
+  }
+  return false;
+}
+
+// OpenSSL accepts more critical extensions than Java, such as CRL distribution points, without enforcing them.
+bool has_unsupported_critical_extension(const X509* certificate) {
+  constexpr int kSupported[] = {NID_basic_constraints,    NID_key_usage,        NID_ext_key_usage,
+                                NID_subject_alt_name,     NID_name_constraints, NID_policy_constraints,
+                                NID_certificate_policies, NID_policy_mappings,  NID_inhibit_any_policy};
+  for (int i = -1; (i = X509_get_ext_by_critical(certificate, 1, i)) >= 0;) {
+    const int nid = OBJ_obj2nid(X509_EXTENSION_get_object(X509_get_ext(certificate, i)));
+    if (std::ranges::count(kSupported, nid) == 0) return true;
+    if (nid == NID_certificate_policies && has_policy_qualifiers(certificate)) return true;
+  }
+  return false;
+}
+
+// OpenSSL reports all usages as allowed if the extension is absent.
+int usage_error(X509* peer, PeerUsage usage) {
+  const bool client = usage == PeerUsage::kClient;
+  if (usage == PeerUsage::kServerWithRsaKeyExchange) {
+    if ((X509_get_key_usage(peer) & KU_KEY_ENCIPHERMENT) == 0) return X509_V_ERR_INVALID_PURPOSE;
+  } else if ((X509_get_key_usage(peer) & KU_DIGITAL_SIGNATURE) == 0) {
+    return X509_V_ERR_KEYUSAGE_NO_DIGITAL_SIGNATURE;
+  }
+
+  const uint32_t sufficient = client ? XKU_ANYEKU | XKU_SSL_CLIENT : XKU_ANYEKU | XKU_SSL_SERVER | XKU_SGC;
+  if ((X509_get_extended_key_usage(peer) & sufficient) == 0) return X509_V_ERR_INVALID_PURPOSE;
+
+  constexpr int kNetscapeClientBit = 0, kNetscapeServerBit = 1;
+  const std::unique_ptr<ASN1_BIT_STRING, Freed<ASN1_BIT_STRING_free>> netscape(
+      static_cast<ASN1_BIT_STRING*>(X509_get_ext_d2i(peer, NID_netscape_cert_type, nullptr, nullptr)));
+  const bool allowed =
+      !netscape || ASN1_BIT_STRING_get_bit(netscape.get(), client ? kNetscapeClientBit : kNetscapeServerBit) == 1;
+  return allowed ? X509_V_OK : X509_V_ERR_INVALID_PURPOSE;
+}
+
+// Returns why Java rejects the current certificate although OpenSSL accepts it, or X509_V_OK.
+int java_only_error(X509_STORE_CTX* chain, PeerUsage usage) {
+  const int depth = X509_STORE_CTX_get_error_depth(chain);
+  X509* const certificate = sk_X509_value(X509_STORE_CTX_get0_chain(chain), depth);
+  if (has_short_key(certificate)) return depth == 0 ? X509_V_ERR_EE_KEY_TOO_SMALL : X509_V_ERR_CA_KEY_TOO_SMALL;
+  const bool is_anchor = depth >= X509_STORE_CTX_get_num_untrusted(chain);
+  if (!is_anchor && has_unsupported_critical_extension(certificate)) return X509_V_ERR_UNHANDLED_CRITICAL_EXTENSION;
+  if (depth == 0) return usage_error(certificate, usage);
+  return is_marked_as_ca(certificate) ? X509_V_OK : X509_V_ERR_INVALID_CA;
+}
+
+// The errors that count even if the peer's certificate is in the trust store.
+bool is_about_own_dates_or_key(int error, int depth) {
+  constexpr int kErrors[] = {X509_V_ERR_CERT_HAS_EXPIRED,
+                             kExpiredTrustAnchor,
+                             X509_V_ERR_CERT_NOT_YET_VALID,
+                             X509_V_ERR_ERROR_IN_CERT_NOT_BEFORE_FIELD,
+                             X509_V_ERR_ERROR_IN_CERT_NOT_AFTER_FIELD,
+                             X509_V_ERR_EE_KEY_TOO_SMALL};
+  return depth == 0 && std::ranges::count(kErrors, error) > 0;
+}
+
 }  // namespace
 
-bool apply_java_usage_rules(bool accepted, X509_STORE_CTX* chain, bool rsa_key_exchange) {
-  if (X509_STORE_CTX_get_error_depth(chain) != 0) return accepted;
-  X509* const peer = X509_STORE_CTX_get0_cert(chain);
-  if (!accepted) {
-    constexpr uint32_t kRestrictions = EXFLAG_XKUSAGE | EXFLAG_NSCERT;
-    const bool any_usage = (X509_get_extension_flags(peer) & kRestrictions) == EXFLAG_XKUSAGE &&
-                           (X509_get_extended_key_usage(peer) & XKU_ANYEKU) != 0;
-    if (X509_STORE_CTX_get_error(chain) != X509_V_ERR_INVALID_PURPOSE || !any_usage) return false;
-    X509_STORE_CTX_set_error(chain, X509_V_OK);
-  }
-  const bool trusted_itself = X509_STORE_CTX_get_num_untrusted(chain) == 0;
-  const uint32_t needed = rsa_key_exchange ? KU_KEY_ENCIPHERMENT : KU_DIGITAL_SIGNATURE;
-  if (trusted_itself || (X509_get_key_usage(peer) & needed) != 0) return true;
-  X509_STORE_CTX_set_error(chain,
-                           rsa_key_exchange ? X509_V_ERR_INVALID_PURPOSE : X509_V_ERR_KEYUSAGE_NO_DIGITAL_SIGNATURE);
-  return false;
+void use_java_path_building(X509_STORE* store) {
+  X509_STORE_set_get_issuer(store, &find_trusted_issuer);
+  X509_STORE_set_flags(store, X509_V_FLAG_POLICY_CHECK);
+  X509_VERIFY_PARAM_add0_policy(X509_STORE_get0_param(store), OBJ_nid2obj(NID_any_policy));
+}
+
+bool apply_java_rules(bool accepted, X509_STORE_CTX* chain, PeerUsage usage) {
+  const int error = accepted ? java_only_error(chain, usage) : X509_STORE_CTX_get_error(chain);
+  const bool passes = (accepted ? error == X509_V_OK : is_ignored_by_java(chain)) ||
+                      (!is_about_own_dates_or_key(error, X509_STORE_CTX_get_error_depth(chain)) &&
+                       is_in_trust_store(chain, X509_STORE_CTX_get0_cert(chain)));
+  X509_STORE_CTX_set_error(chain, passes ? X509_V_OK : error);
+  return passes;
 }
 
 void mark_expired_trust_anchor(X509_STORE_CTX* chain) {
   if (X509_STORE_CTX_get_error(chain) != X509_V_ERR_CERT_HAS_EXPIRED) return;
-  const X509* const expired = X509_STORE_CTX_get_current_cert(chain);
-  STACK_OF(X509)* const trusted = X509_STORE_CTX_get1_certs(chain, X509_get_subject_name(expired));
-  for (int i = 0; i < sk_X509_num(trusted); ++i) {
-    if (X509_cmp(sk_X509_value(trusted, i), expired) == 0) X509_STORE_CTX_set_error(chain, kExpiredTrustAnchor);
+  if (is_in_trust_store(chain, X509_STORE_CTX_get_current_cert(chain))) {
+    X509_STORE_CTX_set_error(chain, kExpiredTrustAnchor);
   }
-  sk_X509_pop_free(trusted, X509_free);
 }
 
 const char* verify_error_text(long code) {

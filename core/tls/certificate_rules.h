@@ -1,5 +1,6 @@
-// Certificate checks in which Java differs from OpenSSL. Source: sun.security.validator.EndEntityChecker and
-// sun.security.util.HostnameChecker (OpenJDK 17); ZKHostnameVerifier.java @ 3.8.0. Thread-safe.
+// Certificate checks in which Java differs from OpenSSL. tests/interop/test_certificate_chains.py compares the two.
+// Source: PKIXValidator, PKIXCertPathValidator, EndEntityChecker and HostnameChecker (OpenJDK 17);
+// ZKHostnameVerifier.java @ 3.8.0. Thread-safe.
 #pragma once
 #include <openssl/x509_vfy.h>
 
@@ -8,9 +9,17 @@
 
 namespace kz::tls {
 
-// Call from OpenSSL's verify callback to apply Java's rules to the current certificate. The peer's key usage must allow
-// signatures, or key encipherment if the server's key is used for RSA key exchange. anyExtendedKeyUsage permits TLS.
-bool apply_java_usage_rules(bool accepted, X509_STORE_CTX* chain, bool rsa_key_exchange);
+// Makes `store` choose among trusted certificates of one name, and enforce policy constraints, as Java does.
+void use_java_path_building(X509_STORE* store);
+
+// What the peer uses its certificate for.
+enum class PeerUsage : uint8_t { kClient, kServer, kServerWithRsaKeyExchange };
+
+// Call from OpenSSL's verify callback, and return the result. It overrides OpenSSL's decision in both directions:
+// - A peer whose own certificate is in the trust store needs only valid dates and a strong key.
+// - A trust anchor that signs another certificate must be a CA. Its path length and unknown extensions are ignored.
+// - Only the peer's certificate must allow `usage`. The extended key usages of its issuers are ignored.
+bool apply_java_rules(bool accepted, X509_STORE_CTX* chain, PeerUsage usage);
 
 // Call from OpenSSL's verify callback after a failure. Java ignores the dates of a certificate that is itself in the
 // trust store. If such a certificate has expired, this changes the error to one whose text says so.

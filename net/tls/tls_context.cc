@@ -140,6 +140,13 @@ bool is_sha1_error(X509_STORE_CTX* chain) {
          digest == NID_sha1;
 }
 
+tls::PeerUsage peer_usage(const SSL* ssl) {
+  if (SSL_is_server(ssl)) return tls::PeerUsage::kClient;
+  const SSL_CIPHER* const cipher = SSL_get_pending_cipher(ssl);
+  const bool rsa = cipher != nullptr && SSL_CIPHER_get_kx_nid(cipher) == NID_kx_rsa;
+  return rsa ? tls::PeerUsage::kServerWithRsaKeyExchange : tls::PeerUsage::kServer;
+}
+
 // The ex_data index of a client's candidate keys. The SSL_CTX owns them because connections may outlive the TlsContext.
 int client_keys_slot() {
   static const int slot = SSL_CTX_get_ex_new_index(
@@ -360,8 +367,7 @@ int TlsContext::verify(int accepted, X509_STORE_CTX* chain) {
     accepted = 1;
   }
   if (accepted != 1) tls::mark_expired_trust_anchor(chain);
-  const SSL_CIPHER* const cipher = SSL_is_server(ssl) ? nullptr : SSL_get_pending_cipher(ssl);
-  return tls::apply_java_usage_rules(accepted == 1, chain, cipher && SSL_CIPHER_get_kx_nid(cipher) == NID_kx_rsa);
+  return tls::apply_java_rules(accepted == 1, chain, peer_usage(ssl));
 }
 
 Fallible<void> TlsContext::set_trust() {
@@ -383,6 +389,7 @@ Fallible<void> TlsContext::set_trust() {
     // As in Java, any certificate in the trust store is a trust anchor, even if it is not self-signed.
     X509_STORE_set_flags(trusted, X509_V_FLAG_PARTIAL_CHAIN);
   }
+  tls::use_java_path_building(SSL_CTX_get_cert_store(context_));
   int mode = SSL_VERIFY_PEER;
   if (side_ == TlsSide::kServer) {
     if (settings_.client_auth == tls::ClientAuth::kNone) mode = SSL_VERIFY_NONE;
