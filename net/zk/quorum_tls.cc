@@ -1,5 +1,7 @@
 #include "net/zk/quorum_tls.h"
 
+#include <utility>
+
 #include "core/base/log.h"
 #include "net/tls/tls_reload.h"
 
@@ -52,13 +54,14 @@ void QuorumTls::schedule_reload() {
 
 void QuorumTls::on_fingerprint(std::string fingerprint) {
   if (fingerprint.empty() || fingerprint == fingerprint_) return schedule_reload();
-  fingerprint_ = std::move(fingerprint);
-  const auto on_loaded = [this](Fallible<Contexts> loaded) {
+  // A failure is tried again with each check, because its cause may be a lack of file descriptors or permissions.
+  const auto on_loaded = [this, fingerprint](Fallible<Contexts> loaded) {
     schedule_reload();
     if (loaded) {
       contexts_ = std::move(*loaded);
+      fingerprint_ = fingerprint;
       quorum_tls_log().info("The key and trust stores have changed: new connections between servers use them");
-    } else {
+    } else if (std::exchange(failed_fingerprint_, fingerprint) != fingerprint) {
       quorum_tls_log().error("{}; connections between servers keep using the previously loaded stores", loaded.error());
     }
   };

@@ -49,7 +49,8 @@ class QuorumTls {
   Reactor* reactor_ = nullptr;  // null if reloading is disabled
   QuorumTlsOptions options_;
   Contexts contexts_;
-  std::string fingerprint_;  // the fingerprint of the files when they were last loaded
+  std::string fingerprint_;         // the fingerprint of the files when they were last loaded
+  std::string failed_fingerprint_;  // so that each error is logged once
   TimerId timer_ = 0;
   std::optional<FileJob> job_;
 };

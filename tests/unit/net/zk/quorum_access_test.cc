@@ -1,5 +1,6 @@
 // Tests access to the election port: SASL, certificates and the migration from plaintext to TLS.
 #include <filesystem>
+#include <fstream>
 #include <thread>
 
 #include "tests/unit/net/zk/quorum_cnx_fixture.h"
@@ -119,6 +120,34 @@ TEST_CASE("port unification keeps servers connected at every step of a migration
       CHECK(f.hears(1, 2, 22));
     }
   }
+}
+
+TEST_CASE("a failed reload is tried again although the files look the same") {
+  Authority ca;
+  QuorumCnxFixture f;
+  QuorumTlsOptions options = net::test::quorum_tls_options(ca.issue("server", net::test::kHere), ca.trust());
+  options.reload = true;
+  options.reload_interval = ms(2);
+  std::shared_ptr<const QuorumTls> own;
+  std::shared_ptr<const TlsContext> first;
+  f.on([&] {
+    own = *QuorumTls::make(f.reactor, options);
+    first = own->accepting().context;
+  });
+  // Like chown, this changes whether the store can be loaded, but not its inode, size or modification time.
+  const std::string& path = options.settings.key_store.location;
+  const auto renewed_at = std::filesystem::last_write_time(path) + std::chrono::hours(1);
+  const auto overwrite_start = [&](const char* text) {
+    f.on([&] {
+      std::fstream(path, std::ios::in | std::ios::out) << text;
+      std::filesystem::last_write_time(path, renewed_at);
+    });
+  };
+  overwrite_start("xxxxx");
+  std::this_thread::sleep_for(ms(20));  // several reload intervals
+  overwrite_start("-----");
+  CHECK(f.until([&] { return own->accepting().context != first; }));
+  f.on([&] { own.reset(); });
 }
 
 TEST_CASE("renewed certificates are used for new connections, and invalid stores are ignored") {
