@@ -44,7 +44,7 @@ struct ZkServerConnections::Impl : std::enable_shared_from_this<ZkServerConnecti
   void close_stalled();
 
   MemoryPool memory_pool;
-  std::vector<std::unique_ptr<Listener>> listeners;
+  std::multimap<std::pair<std::string, uint16_t>, std::unique_ptr<Listener>> listeners;  // by configured address
   std::unordered_map<ConnId, std::shared_ptr<ZkConnection>> open;
   std::vector<std::weak_ptr<ZkConnection>> closing;
   std::map<std::string, int32_t> per_ip;  // includes TLS handshakes in progress
@@ -242,9 +242,14 @@ Result<uint16_t> ZkServerConnections::listen(const ZkListenOptions& options) {
   KZ_TRY(const uint16_t port, local_port(socket.get()));
   impl_->memory_pool.set_limit(options.arriving_bytes_max);
   auto accepted = [impl = impl_.get(), options](int f, const Address& peer) { impl->accepted(f, peer, options); };
-  impl_->listeners.push_back(std::make_unique<Listener>(impl_->reactor, socket.release(), std::move(accepted)));
-  impl_->listeners.back()->start();
+  auto listener = std::make_unique<Listener>(impl_->reactor, socket.release(), std::move(accepted));
+  listener->start();
+  impl_->listeners.emplace(std::pair(options.host, options.port), std::move(listener));
   return port;
+}
+
+void ZkServerConnections::stop_listening(const std::string& host, uint16_t port) {
+  impl_->listeners.erase(std::pair(host, port));
 }
 
 void ZkServerConnections::stop_accepting() { impl_->listeners.clear(); }

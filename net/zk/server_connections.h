@@ -60,6 +60,8 @@ class ZkServerConnections {
   // Binds, starts accepting and returns the port in use. May be called for several addresses. Errors: kAddressInUse,
   // kPermission, kResolve.
   Result<uint16_t> listen(const ZkListenOptions& options);
+  // Closes the port that listen() opened with this host and port. Its connections stay open.
+  void stop_listening(const std::string& host, uint16_t port);
   void stop_accepting();
   // Serves a connected, non-blocking socket of a client in this process, and takes ownership of it.
   void adopt(int fd, size_t frame_max);

@@ -63,6 +63,24 @@ std::expected<void, StartFailure> ClientService::open(BackupCommands::Server bac
 }
 
 std::expected<void, StartFailure> ClientService::bind() {
+  const zk::ZooConfig& config = context_.config;
+  const uint16_t secure_port = config.secure_client_port.value_or(0);
+  std::shared_ptr<const net::TlsContext> context;
+  if (secure_port != 0 || config.client_port_unification) {
+    KZ_TRY(context, client_tls(config));
+  }
+  if (config.client_port_unification) port_tls_ = {context, true};
+  if (address_) {
+    KZ_TRY(port_, listen(*address_, "clientPort", port_tls_));
+  }
+  if (secure_port == 0) return {};
+  const HostPort secure_address{config.secure_client_port_address, secure_port};
+  KZ_RETURN_IF_ERROR(listen(secure_address, "secureClientPort", {context, false}));
+  return {};
+}
+
+std::expected<uint16_t, StartFailure> ClientService::listen(const HostPort& address, const char* key,
+                                                            net::TlsConfig tls) {
   static const log::Logger kLog("ServerCnxnFactory");
   const zk::ZooConfig& config = context_.config;
   net::ZkListenOptions options;
@@ -73,44 +91,29 @@ std::expected<void, StartFailure> ClientService::bind() {
   options.keep_alive = config.client_tcp_keep_alive;
   options.handshakes_max = config.handshake_limit;
   options.arriving_bytes_max = config.outstanding_bytes_max;
+  options.host = address.host;
+  options.port = address.port;
+  options.tls = std::move(tls);
 
-  const uint16_t secure_port = config.secure_client_port.value_or(0);
-  std::shared_ptr<const net::TlsContext> context;
-  if (secure_port != 0 || config.client_port_unification) {
-    KZ_TRY(context, client_tls(config));
+  const std::string shown = address.host.empty() ? "0.0.0.0" : address.host;
+  const auto bound = link_->listen(options);
+  if (!bound) {
+    const Error& e = bound.error();
+    return std::unexpected(StartFailure{
+        fmt::format("Cannot listen on {}:{}: {}", shown, address.port, net::listen_error_text(e)), 1,
+        fmt::format("{}{} in zoo.cfg", key, e.code == Errc::kResolve || e.code == Errc::kNotFound ? "Address" : "")});
   }
-  const auto listen = [&](const std::string& host, uint16_t port, const char* key,
-                          net::TlsConfig tls) -> std::expected<uint16_t, StartFailure> {
-    options.host = host;
-    options.port = port;
-    options.tls = std::move(tls);
-    const std::string shown = host.empty() ? "0.0.0.0" : host;
-    const auto bound = link_->listen(options);
-    if (!bound) {
-      const Error& e = bound.error();
-      return std::unexpected(StartFailure{
-          fmt::format("Cannot listen on {}:{}: {}", shown, port, net::listen_error_text(e)), 1,
-          fmt::format("{}{} in zoo.cfg", key, e.code == Errc::kResolve || e.code == Errc::kNotFound ? "Address" : "")});
-    }
-    kLog.info("binding to port {}:{}{}", shown, *bound, options.tls ? " with TLS" : "");
-    return *bound;
-  };
-  if (address_) {
-    const auto tls = config.client_port_unification ? net::TlsConfig{context, true} : net::TlsConfig{};
-    KZ_TRY(port_, listen(address_->host, address_->port, "clientPort", tls));
-  }
-  if (secure_port != 0)
-    KZ_RETURN_IF_ERROR(listen(config.secure_client_port_address, secure_port, "secureClientPort", {context, false}));
-  return {};
+  kLog.info("binding to port {}:{}{}", shown, *bound, options.tls ? " with TLS" : "");
+  return *bound;
 }
 
 void ClientService::move_port(const HostPort& to) {
-  const std::optional<HostPort> from = address_;
   const auto host_of = [](const HostPort& a) { return a.host.empty() ? std::string("0.0.0.0") : a.host; };
   new_address_.cancel();
-  if (from && to.port == from->port && host_of(to) == host_of(*from)) return;
+  const bool same_port = address_ && to.port == address_->port;
+  if (same_port && host_of(to) == host_of(*address_)) return;
 
-  // bind() would block for a name that has no address yet.
+  // listen() would block for a name that has no address yet.
   if (!net::has_address(host_of(to))) {
     return new_address_.start(to.host, to.port, [this, to](const auto& found) {
       if (found) return move_port(to);
@@ -119,13 +122,21 @@ void ClientService::move_port(const HostPort& to) {
     });
   }
 
-  link_->stop_accepting();
-  address_ = HostPort{to.host == "0.0.0.0" ? "" : to.host, to.port};
-  if (const auto bound = bind(); !bound) {
+  // The old port stays open until the new one is bound, unless the two may overlap.
+  if (same_port) link_->stop_listening(address_->host, address_->port);
+  const HostPort wanted{to.host == "0.0.0.0" ? "" : to.host, to.port};
+  const auto bound = listen(wanted, "clientPort", port_tls_);
+  if (!bound) {
     context_.logger.error("Error reconfiguring client port to {}: {}", to.text(), bound.error().message);
-    address_ = from;
-    if (const auto back = bind(); !back) context_.logger.error("{}", back.error().message);
+    if (!same_port) return;
+    if (const auto back = listen(*address_, "clientPort", port_tls_); !back) {
+      context_.logger.error("{}", back.error().message);
+    }
+    return;
   }
+  if (address_ && !same_port) link_->stop_listening(address_->host, address_->port);
+  address_ = wanted;
+  port_ = *bound;
 }
 
 void ClientService::adopt(int fd) {

@@ -35,7 +35,8 @@ class ClientService final : public net::ZkConnectionHandler {
   Fallible<void> load_kerberos();
   // Starts the admin server and the metrics endpoint, and binds clientPort and secureClientPort.
   std::expected<void, StartFailure> open(BackupCommands::Server backup);
-  // Accepts new connections at `to` instead of clientPort. Existing connections stay open.
+  // Accepts new connections at `to` instead of clientPort. Existing connections stay open. If `to` cannot be bound,
+  // the error is logged and clientPort stays as it is.
   void move_port(const HostPort& to);
   // Serves a connected socket, and takes ownership of it.
   void adopt(int fd);
@@ -71,6 +72,8 @@ class ClientService final : public net::ZkConnectionHandler {
   void on_closed(ConnId conn, Error why) override;
 
   std::expected<void, StartFailure> bind();
+  // `key` is the port's name in zoo.cfg. Returns the bound port.
+  std::expected<uint16_t, StartFailure> listen(const HostPort& address, const char* key, net::TlsConfig tls);
   const zk::ServerEnvironment& environment_of(std::string_view word);
   bool tracks(ConnId conn) const { return pipeline_ && pipeline_->connections().find(conn); }
   void drop(ConnId conn);
@@ -92,6 +95,7 @@ class ClientService final : public net::ZkConnectionHandler {
   std::optional<HostPort> address_;  // as configured; empty without clientPort
   net::AddressLookup new_address_{context_.reactor};
   uint16_t port_ = 0;
+  net::TlsConfig port_tls_;    // of clientPort; empty without port unification
   zk::Effects spare_effects_;  // empty; keeps its capacity for the next step
   boost::unordered_flat_map<ConnId, Chain> outgoing_;
   DeadlineTimer timer_{context_.reactor, [this] { step(&zk::Pipeline::on_tick); }};

@@ -17,6 +17,7 @@ from kazoo.exceptions import (
 )
 
 import kzlib
+from kzlib.security import certs
 from kzlib.zookeeper import zklib
 from kzlib.zookeeper.dynamic import EXTRA, Dynamic, administrator, close, members_of
 from kzlib.zookeeper.ensemble import free_ports
@@ -207,6 +208,25 @@ def test_client_port_and_election_port_move(three):
     rest = [s for s in three.members if s != leader]
     kzlib.wait_for("a quorum of two", lambda: sorted(str(three[s].mode()) for s in rest) == ["follower", "leader"])
     close(admin)
+
+
+def test_moving_the_client_port_needs_no_key_store_and_keeps_the_ports_if_it_fails(kz, tmp_path):
+    authority = certs.Authority(tmp_path / "ca")
+    key, (secure, moved) = authority.issue("server"), free_ports(2)
+    with Dynamic(kz, tmp_path, {1: "kz", 2: "kz"}) as e, socket.create_server(("127.0.0.1", 0)) as taken:
+        stores = certs.lines(certs.java_keys(key, authority.pem, prefix="ssl."))
+        e.write_config(1, [1, 2], f"{EXTRA}secureClientPort={secure}\n{stores}")
+        e.start().wait_serving()
+        key.unlink()
+        admin = administrator(e[2].address)
+        for wanted, serving in (taken.getsockname()[1], e[1].port), (moved, moved):
+            line = f"{e.line(1).rsplit(':', 1)[0]}:{wanted}"
+            data, _ = admin.reconfig(joining=line, leaving=None, new_members=None)
+            e.wait_config(members_of(data)["version"])
+            kzlib.wait_for("the client port", lambda: kzlib.can_connect(serving))
+            close(zklib.client(f"127.0.0.1:{serving}"))
+            kzlib.can_connect(secure)
+        close(admin)
 
 
 def test_new_members_replace_all_of_the_configuration(three):
