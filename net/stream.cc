@@ -84,6 +84,13 @@ void Stream::close() {
   out_.clear();
 }
 
+int Stream::release() {
+  const int fd = watch_->release();
+  watch_.reset();
+  out_.clear();
+  return fd;
+}
+
 void Stream::close_after_send() {
   if (!watch_) return;
   closing_ = true;

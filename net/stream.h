@@ -35,6 +35,8 @@ class Stream : public std::enable_shared_from_this<Stream> {
   size_t bytes_to_send() const { return out_.bytes(); }
   void close();
   void close_after_send();
+  // Like close(), but returns the open socket of a plaintext stream, which the caller then owns. Requires !closed().
+  int release();
   bool closed() const { return !watch_; }
   const TlsTransport* tls() const { return tls_.get(); }  // null for plaintext
   // Fails the connection if sent data stays unacknowledged for this long (TCP_USER_TIMEOUT).

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cmd/environment/oauth_http.h"
 #include "core/base/backoff.h"
 
 namespace kz::server {
@@ -20,7 +21,7 @@ IssuerKeys::IssuerKeys(net::Reactor& reactor, broker::Credentials& credentials, 
 void IssuerKeys::read() {
   const auto url = net::HttpUrl::parse(issuer_.keys_url);
   if (!url) return log_.error("Invalid JWKS URL {}", issuer_.keys_url);
-  request_ = std::make_unique<net::HttpClient>(reactor_, net::HttpClient::Request{*url, {}, {}, tls_},
+  request_ = std::make_unique<net::HttpClient>(reactor_, oauth_request(*url, tls_),
                                                [this](const auto& body) { on_response(body); });
 }
 

@@ -2,6 +2,7 @@
 
 #include "cmd/environment/allowed_urls.h"
 #include "cmd/environment/issuer_keys.h"
+#include "cmd/environment/oauth_http.h"
 #include "cmd/process/wall_clock.h"
 #include "core/bytes/base64.h"
 #include "core/sasl/unsecured_token.h"
@@ -45,17 +46,11 @@ Fallible<net::HttpClient::Request> token_request(const std::string& url,
   if (option("clientId").empty() || option("clientSecret").empty()) {
     return failure(key + " needs clientId=\"...\" and clientSecret=\"...\" in sasl.jaas.config");
   }
-  net::HttpClient::Request what{*parsed, {}, "grant_type=client_credentials", {}};
+  KZ_TRY(net::TlsConfig tls, parsed->tls ? oauth_tls(options) : net::TlsConfig());
+  net::HttpClient::Request what = oauth_request(*parsed, std::move(tls));
+  what.body = "grant_type=client_credentials";
   what.authorization = "Basic " + to_base64(option("clientId") + ":" + option("clientSecret"));
   if (const std::string scope = option("scope"); !scope.empty()) what.body += "&scope=" + url_encode(scope);
-  if (parsed->tls) {
-    const auto settings = tls::read_kafka_settings("", [&](const std::string& name) -> std::optional<std::string> {
-      const auto it = options.find(name);
-      return it == options.end() ? std::nullopt : std::optional(it->second);
-    });
-    if (!settings) return std::unexpected(settings.error());
-    KZ_TRY(what.tls.context, net::TlsContext::make(*settings, net::TlsSide::kClient));
-  }
   return what;
 }
 

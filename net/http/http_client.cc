@@ -2,10 +2,12 @@
 
 #include <fmt/format.h>
 
+#include <filesystem>
 #include <future>
 
 #include "core/base/check.h"
 #include "core/base/error_text.h"
+#include "core/text/text.h"
 
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wconversion"
@@ -21,6 +23,30 @@
 #pragma GCC diagnostic pop
 
 namespace kz::net {
+namespace {
+
+std::optional<HostPort> proxy_of(const HttpClient::Request& request) {
+  return request.proxies.select(request.url.tls, request.url.host);
+}
+
+// Resolves a Location header (RFC 3986, section 5.2).
+std::optional<HttpUrl> resolve_location(HttpUrl base, std::string_view location) {
+  location = location.substr(0, location.find('#'));
+  if (location.starts_with("//")) return HttpUrl::parse((base.tls ? "https:" : "http:") + std::string(location));
+  if (const size_t end = location.find_first_of(":/?"); end != location.npos && location[end] == ':') {
+    return HttpUrl::parse(lower(location.substr(0, end)) + std::string(location.substr(end)));
+  }
+  if (location.starts_with('/')) {
+    base.path = location;
+    return base;
+  }
+  const size_t query = std::min(location.find('?'), location.size());
+  const auto directory = std::filesystem::path(base.path.substr(0, base.path.find('?'))).remove_filename();
+  base.path = (directory / location.substr(0, query)).lexically_normal().string() + std::string(location.substr(query));
+  return base;
+}
+
+}  // namespace
 
 std::optional<HttpUrl> HttpUrl::parse(std::string_view text) {
   HttpUrl out;
@@ -46,7 +72,9 @@ std::string serialize_http_request(const HttpClient::Request& request) {
   // Omit the default port, as Java does, because identity providers derive the issuer name from this header.
   if (url.port != (url.tls ? 443 : 80)) host += fmt::format(":{}", url.port);
 
-  boost::beast::http::request<string_body> message(request.body.empty() ? verb::get : verb::post, url.path, 11);
+  // A proxy needs the whole URL, unless it only provides a tunnel.
+  const std::string target = !url.tls && proxy_of(request) ? "http://" + host + url.path : url.path;
+  boost::beast::http::request<string_body> message(request.body.empty() ? verb::get : verb::post, target, 11);
   message.set(field::host, host);
   message.set(field::user_agent, "kz");
   message.set(field::accept, "application/json");
@@ -72,16 +100,32 @@ std::string serialize_http_request(const HttpClient::Request& request) {
   return bytes;
 }
 
+// Source: sun.net.www.protocol.http.HttpURLConnection.followRedirect (OpenJDK 17), which does not know status 308.
+std::optional<HttpClient::Request> redirected_request(HttpClient::Request request, unsigned status,
+                                                      std::string_view location) {
+  const bool repeats_request = status == 307;
+  if (request.redirects_max == 0 || location.empty() || (!repeats_request && (status < 300 || status > 303))) {
+    return std::nullopt;
+  }
+  auto url = resolve_location(request.url, location);
+  if (!url || url->tls != request.url.tls) return std::nullopt;
+
+  const bool becomes_get = !request.body.empty() && !repeats_request;
+  const bool same_server = equals_ignore_case(url->host, request.url.host) && url->port == request.url.port;
+  if (becomes_get) request.body.clear();
+  if (becomes_get || !same_server) request.authorization.clear();
+  request.url = std::move(*url);
+  --request.redirects_max;
+  return request;
+}
+
 HttpClient::HttpClient(Reactor& reactor, Request request, Done done)
     : reactor_(reactor), request_(std::move(request)), done_(std::move(done)) {
   timer_ = reactor_.after(request_.timeout, [this] {
     timer_ = 0;
     end(failure("the request timed out"));
   });
-  dial_.emplace(
-      reactor_, std::vector<Dial::Target>{{request_.url.host, request_.url.port}}, request_.timeout,
-      [this](Result<std::shared_ptr<Stream>> stream) { connected(std::move(stream)); }, Duration{},
-      request_.url.tls ? request_.tls : TlsConfig{});
+  connect();
 }
 
 HttpClient::~HttpClient() {
@@ -89,22 +133,62 @@ HttpClient::~HttpClient() {
   if (stream_) stream_->close();
 }
 
+void HttpClient::connect() {
+  const std::optional<HostPort> proxy = proxy_of(request_);
+  const HostPort to = proxy.value_or(HostPort{request_.url.host, request_.url.port});
+  awaits_tunnel_ = proxy && request_.url.tls;
+  dial_.emplace(
+      reactor_, std::vector<Dial::Target>{{to.host, to.port}}, request_.timeout,
+      [this](Result<std::shared_ptr<Stream>> stream) { connected(std::move(stream)); }, Duration{},
+      request_.url.tls && !proxy ? request_.tls : TlsConfig{});
+}
+
 void HttpClient::connected(Result<std::shared_ptr<Stream>> stream) {
   if (!stream) return end(failure(stream_error_text(stream.error())));
-  stream_ = std::move(*stream);
-  stream_->start(
-      [this](Bytes bytes) {
-        if (ended_) return;
-        if (auto outcome = response_.feed(as_text(bytes))) end(std::move(*outcome));
-      },
-      [this](const Error&) {
-        if (!ended_) end(response_.finish());
-      });
-  stream_->send(Chain(Slice::copy_of(serialize_http_request(request_))));
+  if (!awaits_tunnel_) return exchange(std::move(*stream), serialize_http_request(request_));
+  exchange(std::move(*stream), fmt::format("CONNECT {0} HTTP/1.1\r\nHost: {0}\r\nUser-Agent: kz\r\n\r\n",
+                                           HostPort{request_.url.host, request_.url.port}.text()));
+}
+
+void HttpClient::exchange(std::shared_ptr<Stream> stream, const std::string& message) {
+  response_.emplace(request_.body_max);
+  stream_ = std::move(stream);
+  stream_->start([this](Bytes bytes) { on_bytes(bytes); },
+                 [this](const Error&) {
+                   if (!ended_) end(response_->finish());
+                 });
+  stream_->send(Chain(Slice::copy_of(message)));
+}
+
+void HttpClient::on_bytes(Bytes bytes) {
+  if (ended_) return;
+  auto outcome = response_->feed(as_text(bytes));
+  if (awaits_tunnel_ && response_->status() == 200) return secure_tunnel();
+  if (!outcome) return;
+
+  // A response to CONNECT is not protected by TLS, so it must not redirect the request.
+  auto next = awaits_tunnel_ ? std::nullopt : redirected_request(request_, response_->status(), response_->location());
+  if (!next) return end(std::move(*outcome));
+  request_ = std::move(*next);
+  stream_->close();
+  connect();
+}
+
+void HttpClient::secure_tunnel() {
+  awaits_tunnel_ = false;
+  // The server's address is unknown, so its certificate must name the host of the URL.
+  tunnel_handshake_.emplace(reactor_).start(stream_->release(), request_.tls, {Address(), request_.url.host},
+                                            [this](Result<SecuredSocket> socket) {
+                                              if (!socket) return connected(std::unexpected(socket.error()));
+                                              connected(std::make_shared<Stream>(reactor_, std::move(*socket), false));
+                                            });
 }
 
 void HttpClient::end(Fallible<std::string> outcome) {
   if (std::exchange(ended_, true)) return;
+  if (const auto proxy = proxy_of(request_); proxy && !outcome) {
+    outcome.error().append(fmt::format(" (through the proxy {})", proxy->text()));
+  }
   reactor_.cancel(std::exchange(timer_, 0));
   // Post the callback, because it may destroy this object and we are inside a callback of its stream.
   reactor_.post(lifetime_.guard([this, outcome = std::move(outcome)]() mutable {

@@ -68,6 +68,15 @@ std::optional<Fallible<std::string>> HttpResponseParser::feed(std::string_view b
   return std::nullopt;
 }
 
+unsigned HttpResponseParser::status() const {
+  return state_->parser->is_header_done() ? state_->parser->get().result_int() : 0;
+}
+
+std::string HttpResponseParser::location() const {
+  const auto value = state_->parser->get()[boost::beast::http::field::location];
+  return {value.data(), value.size()};
+}
+
 Fallible<std::string> HttpResponseParser::finish() {
   auto& parser = state_->parser;
   if (parser->is_header_done() && parser->need_eof() && !parser->chunked() && !parser->content_length()) {

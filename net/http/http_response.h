@@ -20,6 +20,8 @@ class HttpResponseParser {
   std::optional<Fallible<std::string>> feed(std::string_view bytes);
   // Call when the connection has been closed.
   Fallible<std::string> finish();
+  unsigned status() const;       // 0 until the header is complete
+  std::string location() const;  // the Location header; empty if there is none
 
  private:
   struct State;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cmd/environment/oauth_http.h"
 #include "core/base/backoff.h"
 #include "core/base/failure.h"
 #include "core/broker/security/listener_security.h"
@@ -28,16 +29,6 @@ std::optional<net::TlsConfig> load_peer_tls(const config::BrokerConfigs& configs
   if (!login || !login->tls || !net::try_handshake(*login->tls, *login->tls)) return std::nullopt;
   const auto access = PeerAccess::make(*login);
   return access ? std::optional(access->tls) : std::nullopt;
-}
-
-Fallible<net::TlsConfig> load_issuer_tls(const broker::TokenIssuer& issuer) {
-  const auto option = [&options = issuer.options](const std::string& key) {
-    const auto given = options.find(key);
-    return given == options.end() ? std::nullopt : std::optional(given->second);
-  };
-  KZ_TRY(const auto trust, tls::read_kafka_settings("", option));
-  KZ_TRY(auto context, net::TlsContext::make(trust, net::TlsSide::kClient));
-  return net::TlsConfig{std::move(context)};
 }
 }  // namespace
 
@@ -106,7 +97,8 @@ DynamicConfigListener::Loaded DynamicConfigListener::load_files(const config::Br
     }
     const auto& loaded = out.listeners[endpoint.listener] = load_listener(configs, jaas, endpoint);
     if (!loaded || !loaded->clients.issuer || loaded->issuer_keys) continue;
-    out.issuer_tls.emplace(loaded->clients.issuer->keys_url, load_issuer_tls(*loaded->clients.issuer));
+    auto tls = oauth_tls(loaded->clients.issuer->options);
+    out.issuer_tls.emplace(loaded->clients.issuer->keys_url, std::move(tls));
   }
   out.peer_tls = load_peer_tls(configs, jaas, config->inter_broker_listener);
   out.control_tls = load_peer_tls(configs, jaas, config->control_listener);

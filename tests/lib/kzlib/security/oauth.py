@@ -14,9 +14,9 @@ def url64(data):
 
 
 class Provider:
-    """Issues OAuth tokens and serves the JWKS for verifying them."""
+    """Issues OAuth tokens and serves the JWKS for verifying them. The path /moved redirects. `tls` is an SSLContext."""
 
-    def __init__(self, directory, seconds=300):
+    def __init__(self, directory, seconds=300, tls=None):
         self.seconds = seconds  # token lifetime
         self.asked = 0
         self.key = directory / "provider.key"
@@ -38,6 +38,11 @@ class Provider:
 
             def respond(self, body):
                 """Responds like an Envoy proxy: rejects HTTP/1.0 and uses chunked encoding."""
+                if self.path == "/moved":
+                    self.send_response(307 if self.command == "POST" else 302)
+                    self.send_header("Location", "token")
+                    self.send_header("Content-Length", "0")
+                    return self.end_headers()
                 self.send_response(200 if self.request_version == "HTTP/1.1" else 426)
                 self.send_header("Transfer-Encoding", "chunked")
                 self.end_headers()
@@ -57,7 +62,9 @@ class Provider:
                 pass
 
         self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        self.url = f"http://127.0.0.1:{self.server.server_port}/token"
+        if tls:
+            self.server.socket = tls.wrap_socket(self.server.socket, server_side=True)
+        self.url = f"{'https' if tls else 'http'}://127.0.0.1:{self.server.server_port}/token"
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
 
     def token(self, user, seconds=300, header=None, **claims):

@@ -24,4 +24,34 @@ TEST_CASE("an HTTP request with a body is a form POST") {
         "Content-Length: 3\r\n\r\na=b");
 }
 
+TEST_CASE("a proxy gets the whole URL, except through a tunnel") {
+  HttpClient::Request request;
+  request.proxies = HttpProxies::from_properties({{"proxyHost", "proxy.test"}});
+  request.url = HttpUrl::parse("http://idp.test:81/keys").value();
+  CHECK(serialize_http_request(request).starts_with("GET http://idp.test:81/keys HTTP/1.1\r\nHost: idp.test:81\r\n"));
+  request.url.tls = true;
+  CHECK(serialize_http_request(request).starts_with("GET /keys HTTP/1.1\r\n"));
+}
+
+TEST_CASE("a redirect keeps the scheme, and only status 307 on the same server keeps the credentials of a POST") {
+  HttpClient::Request post{HttpUrl::parse("https://idp.test/a/token?x=/y").value(), "secret", "form", {}};
+  const auto next = [&post](unsigned status, const char* location) -> std::string {
+    const auto r = redirected_request(post, status, location);
+    if (!r) return "none";
+    CHECK(r->redirects_max == 0);
+    return r->url.host + ":" + std::to_string(r->url.port) + r->url.path + " " + r->body + " " + r->authorization;
+  };
+  CHECK(next(307, "/b") == "none");
+  post.redirects_max = 1;
+  CHECK(next(307, "/b?c=d:e#f") == "idp.test:443/b?c=d:e form secret");
+  CHECK(next(307, "b") == "idp.test:443/a/b form secret");
+  CHECK(next(307, "../b/?c=/../") == "idp.test:443/b/?c=/../ form secret");
+  CHECK(next(307, "HTTPS://IDP.test/b") == "IDP.test:443/b form secret");
+  CHECK(next(307, "https://idp.test:444/b") == "idp.test:444/b form ");
+  CHECK(next(307, "//other.test/b") == "other.test:443/b form ");
+  for (const unsigned status : {300u, 301u, 302u, 303u}) CHECK(next(status, "/b") == "idp.test:443/b  ");
+  for (const unsigned status : {200u, 304u, 305u, 308u, 401u}) CHECK(next(status, "/b") == "none");
+  for (const char* location : {"", "http://idp.test/b", "file:/etc/passwd"}) CHECK(next(307, location) == "none");
+}
+
 }  // namespace kz::net

@@ -1,0 +1,124 @@
+"""A broker and a tool reach their identity provider as Java does: through its proxies, and after redirects."""
+
+import contextlib
+import http.server
+import select
+import socket
+import ssl
+import threading
+import urllib.parse
+
+import pytest
+
+import kzlib
+from kzlib.security import certs
+from kzlib.security.oauth import Provider
+from kzlib.zookeeper import zklib
+
+OAUTH = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required"
+
+
+@contextlib.contextmanager
+def proxy_to(port):
+    """Yields the JVM options for a proxy that passes every request on to `port` on loopback, whatever its host is."""
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        rbufsize = 0  # a request's body must stay in the socket
+
+        def relay(self, start):
+            with socket.create_connection(("127.0.0.1", port)) as server, contextlib.suppress(ConnectionError):
+                server.sendall(start)
+                other = {server: self.connection, self.connection: server}
+                while data := (source := select.select(other, [], [])[0][0]).recv(65536):
+                    other[source].sendall(data)
+
+        def do_CONNECT(self):
+            self.wfile.write(b"HTTP/1.1 200 Connection established\r\n\r\n")
+            self.relay(b"")
+
+        def do_GET(self):
+            url = urllib.parse.urlsplit(self.path)
+            assert url.scheme == "http"
+            headers = "".join(f"{name}: {value}\r\n" for name, value in self.headers.items())
+            self.relay(f"{self.command} {url.path} HTTP/1.1\r\n{headers}\r\n".encode())
+
+        do_POST = do_GET
+
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler) as proxy:
+        threading.Thread(target=proxy.serve_forever, args=[0.01], daemon=True).start()
+        yield f"-D{{0}}.proxyHost=127.0.0.1 -D{{0}}.proxyPort={proxy.server_port}"
+        proxy.shutdown()
+
+
+@pytest.fixture(scope="module")
+def authority(tmp_path_factory):
+    created = certs.Authority(tmp_path_factory.mktemp("certs"))
+    created.issue("provider", names="DNS:login.invalid")
+    return created
+
+
+def provider_with_tls(directory, authority):
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(authority.dir / "provider.pem")
+    return Provider(directory, tls=context)
+
+
+def list_topics(kz, directory, port, token_url, options, jvm_options=""):
+    (directory / "client").write_text(
+        "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=OAUTHBEARER\n"
+        f'sasl.jaas.config={OAUTH} clientId="kz" clientSecret="client-secret" {options};\n'
+        f"sasl.oauthbearer.token.endpoint.url={token_url}\n"
+    )
+    return kzlib.run(
+        kz, "topics", "--bootstrap-server", f"127.0.0.1:{port}", "--command-config", directory / "client", "--list",
+        env={"KAFKA_OPTS": jvm_options},
+    )  # fmt: skip
+
+
+@contextlib.contextmanager
+def oauth_broker(kz, directory, keys_url, options, jvm_options):
+    """Yields the process and its OAUTHBEARER port."""
+    zookeeper, port = zklib.ZkServer(kz, directory / "zk").start(), kzlib.free_port()
+    (directory / "server.properties").write_text(
+        f"broker.id=1\nlog.dir={directory}/data\nzookeeper.connect={zookeeper.address}\n"
+        f"listeners=PLAINTEXT://127.0.0.1:{kzlib.free_port()},SASL_PLAINTEXT://127.0.0.1:{port}\n"
+        "sasl.enabled.mechanisms=OAUTHBEARER\nsasl.oauthbearer.expected.audience=kafka\n"
+        f"sasl.oauthbearer.jwks.endpoint.url={keys_url}\n"
+        f"listener.name.sasl_plaintext.oauthbearer.sasl.jaas.config={OAUTH} {options};\n"
+    )
+    command = [kz, "kafka-server-start", directory / "server.properties"]
+    broker = kzlib.Process(command, directory / "broker.log", env={"KAFKA_OPTS": jvm_options})
+    try:
+        kzlib.wait_for("the broker", lambda: broker.assert_alive() or "started (kafka.server" in broker.output())
+        yield broker, port
+    finally:
+        broker.stop()
+        zookeeper.stop()
+
+
+def trust_options(store):
+    return f'ssl.truststore.type="PEM" ssl.truststore.location="{store}"'
+
+
+@pytest.mark.parametrize("scheme", ["http", "https"])
+def test_keys_and_tokens_arrive_through_a_proxy_and_a_redirect(kz, tmp_path, authority, scheme):
+    provider = provider_with_tls(tmp_path, authority) if scheme == "https" else Provider(tmp_path)
+    url, trust = f"{scheme}://login.invalid/moved", trust_options(authority.pem)
+    with proxy_to(provider.server.server_port) as proxy:
+        jvm_options = proxy.format(scheme) + " -Dhttp.proxyPassword=hidden"
+        with oauth_broker(kz, tmp_path, url, trust, jvm_options) as (broker, port):
+            kzlib.wait_for("a login", lambda: list_topics(kz, tmp_path, port, url, trust, jvm_options).returncode == 0)
+            assert "Ignoring -Dhttp.proxyPassword" in list_topics(kz, tmp_path, port, url, trust, jvm_options).stderr
+            assert "Ignoring -Dhttp.proxyPassword" in broker.output() and "hidden" not in broker.output()
+
+
+def test_the_providers_host_name_is_verified_through_a_tunnel_and_whatever_the_options_say(kz, tmp_path, authority):
+    provider = provider_with_tls(tmp_path, authority)
+    options = trust_options(authority.pem) + ' ssl.endpoint.identification.algorithm=""'
+    with proxy_to(provider.server.server_port) as proxy:
+        with oauth_broker(kz, tmp_path, provider.url, options, "") as (broker, port):
+            kzlib.wait_for("the mismatch", lambda: "the certificate does not match the host name" in broker.output())
+            for url in provider.url, "https://other.invalid/token":
+                failed = list_topics(kz, tmp_path, port, url, options, proxy.format("https"))
+                assert "the certificate does not match the host name" in failed.stderr
+    assert provider.asked == 0
