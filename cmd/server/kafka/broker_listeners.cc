@@ -246,7 +246,7 @@ void BrokerListeners::configure_security(const std::string& listener, const Load
 std::map<std::string, KeyFiles> BrokerListeners::key_files() const {
   std::map<std::string, KeyFiles> out;
   for (const kafka::Endpoint& endpoint : configured_) {
-    if (const KeyFiles& files = loaded_.at(endpoint.listener).files; !files.paths.empty())
+    if (const KeyFiles& files = loaded_.at(endpoint.listener).files; !files.paths.empty() || files.load_failed)
       out[endpoint.listener] = files;
   }
   return out;

@@ -95,9 +95,10 @@ DynamicConfigListener::Loaded DynamicConfigListener::load_files(const config::Br
           failure(fmt::format("listener {}: cannot resolve {}", endpoint.listener, endpoint.host));
       continue;
     }
-    const auto& loaded = out.listeners[endpoint.listener] = load_listener(configs, jaas, endpoint);
+    auto& loaded = out.listeners[endpoint.listener] = load_listener(configs, jaas, endpoint);
     if (!loaded || !loaded->clients.issuer || loaded->issuer_keys) continue;
     auto tls = oauth_tls(loaded->clients.issuer->options);
+    loaded->files.load_failed = !tls;  // so that it is tried again
     out.issuer_tls.emplace(loaded->clients.issuer->keys_url, std::move(tls));
   }
   out.peer_tls = load_peer_tls(configs, jaas, config->inter_broker_listener);

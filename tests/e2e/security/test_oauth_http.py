@@ -122,3 +122,14 @@ def test_the_providers_host_name_is_verified_through_a_tunnel_and_whatever_the_o
                 failed = list_topics(kz, tmp_path, port, url, options, proxy.format("https"))
                 assert "the certificate does not match the host name" in failed.stderr
     assert provider.asked == 0
+
+
+def test_a_broker_tries_the_providers_trust_store_again(kz, tmp_path, authority):
+    provider, store = provider_with_tls(tmp_path, authority), tmp_path / "later.pem"
+    url, trust = "https://login.invalid/token", trust_options(store)
+    with proxy_to(provider.server.server_port) as proxy:
+        jvm_options = proxy.format("https")
+        with oauth_broker(kz, tmp_path, url, trust, jvm_options) as (broker, port):
+            kzlib.wait_for("the error", lambda: "Cannot fetch keys from" in broker.output())
+            store.write_text(authority.pem.read_text())
+            kzlib.wait_for("a login", lambda: list_topics(kz, tmp_path, port, url, trust, jvm_options).returncode == 0)
