@@ -45,6 +45,10 @@ void SocketServer::Impl::start_handshake(KafkaWorker& worker, int fd, const Addr
   if (!worker.handshakes) worker.handshakes = std::make_unique<TlsHandshakes>(worker.reactor);
   const size_t budget_bytes = options.unauthenticated_bytes_max;
   worker.handshakes->set_memory_limit(budget_bytes == 0 ? SIZE_MAX : budget_bytes / in_use);
+
+  // A Java consumer advances its handshake only inside poll(), so it may pause for as long as an idle connection.
+  constexpr int64_t kNeverMs = INT32_MAX;
+  worker.handshakes->set_timeout(ms(options.idle_ms < 0 ? kNeverMs : std::min(options.idle_ms, kNeverMs)));
   worker.handshakes->start(fd, options.tls, {peer, {}},
                            [this, &worker, peer, options, port](Result<SecuredSocket> socket) {
                              if (socket && port->open) return adopt(worker, std::move(*socket), peer, options);

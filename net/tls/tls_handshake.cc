@@ -25,7 +25,6 @@
 namespace kz::net {
 namespace {
 
-constexpr Duration kTlsHandshakeTimeout = ms(10000);  // the same as Netty
 // How long a client may take for its part of a handshake while others wait. That part is one round trip.
 constexpr Duration kHandshakeStallTimeout = ms(5000);
 // How long a handshake waits for the check of its store files. Then it uses the stores that were loaded last.
@@ -129,7 +128,7 @@ void TlsHandshakes::begin(Attempt& attempt, std::shared_ptr<const TlsContext> co
     if (host.find('.') != std::string::npos && parse_numeric(host, 0).empty()) attempt.tls->set_server_name(host);
   }
   const bool detecting = !client && config.allow_plaintext;
-  attempt.timer = reactor_.after(detecting ? config.context->settings().detection_timeout : kTlsHandshakeTimeout,
+  attempt.timer = reactor_.after(detecting ? config.context->settings().detection_timeout : timeout_,
                                  [this, id = attempt.id, detecting] {
                                    attempts_.at(id)->timer = 0;
                                    // A peer that sends nothing is treated as plaintext, as in
@@ -166,7 +165,7 @@ void TlsHandshakes::detect(Attempt& attempt) {
 
 void TlsHandshakes::restart_timeout(Attempt& attempt) {
   reactor_.cancel(attempt.timer);
-  attempt.timer = reactor_.after(kTlsHandshakeTimeout, [this, id = attempt.id] {
+  attempt.timer = reactor_.after(timeout_, [this, id = attempt.id] {
     attempts_.at(id)->timer = 0;
     end(id, fail(Errc::kTimeout, "TLS handshake"));
   });

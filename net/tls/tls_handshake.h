@@ -60,6 +60,8 @@ class TlsHandshakes {
   void evict();
   // Sets the budget. One handshake always fits.
   void set_memory_limit(size_t bytes) { running_max_ = std::max<size_t>(bytes / kHandshakeBytes, 1); }
+  // Sets how long later handshakes may take while there is memory for all.
+  void set_timeout(Duration timeout) { timeout_ = timeout; }
 
  private:
   struct Attempt;
@@ -77,6 +79,7 @@ class TlsHandshakes {
   Reactor& reactor_;
   std::map<uint64_t, std::shared_ptr<Attempt>> attempts_;
   uint64_t last_id_ = 0;
+  Duration timeout_ = ms(10000);  // the same as Netty
 
   // A server's attempt is waiting from its first byte, and running once it has memory. Attempts wait only while
   // running_ is full.

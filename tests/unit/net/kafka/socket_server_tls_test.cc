@@ -92,6 +92,16 @@ TEST_CASE("a stalled handshake is closed when another waits for its memory" * do
   CHECK(next.read(5) == framed("e"));
 }
 
+TEST_CASE("a handshake may pause for connections.max.idle.ms") {
+  Authority ca;
+  KafkaListenOptions options = over_tls(ca);
+  options.idle_ms = 50;
+  SocketServerFixture f(options);
+  SocketClient silent(f.port);
+  CHECK(silent.readable(5000));  // the other ports allow 10 s
+  CHECK(silent.closed_by_peer());
+}
+
 TEST_CASE("requests buffered in the TLS layer are processed after the peer disconnects") {
   Authority ca;
   SocketServerFixture f(over_tls(ca));
