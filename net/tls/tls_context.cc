@@ -140,6 +140,17 @@ bool is_sha1_error(X509_STORE_CTX* chain) {
          digest == NID_sha1;
 }
 
+// Whether a CertificateRequest can list these subjects. Its limit is 64 KiB, and Java's clients reject a handshake
+// message above 32 KiB. A client that gets no list may send any certificate.
+bool names_fit_in_request(const std::vector<tls::Certificate>& certificates) {
+  constexpr int64_t kNameBytesMax = 30 << 10, kLengthBytes = 2;
+  int64_t bytes = 0;
+  for (const tls::Certificate& certificate : certificates) {
+    bytes += kLengthBytes + i2d_X509_NAME(X509_get_subject_name(certificate.get()), nullptr);
+  }
+  return bytes <= kNameBytesMax;
+}
+
 tls::PeerUsage peer_usage(const SSL* ssl) {
   if (SSL_is_server(ssl)) return tls::PeerUsage::kClient;
   const SSL_CIPHER* const cipher = SSL_get_pending_cipher(ssl);
@@ -382,9 +393,10 @@ Fallible<void> TlsContext::set_trust() {
     KZ_TRY(const auto certificates, load(name, store, tls::read_trust_store));
     if (side_ == TlsSide::kServer) warn_of_expired_trust(store.pem.empty() ? store.location : name, certificates);
     X509_STORE* const trusted = SSL_CTX_get_cert_store(context_);
+    const bool announce = side_ == TlsSide::kServer && names_fit_in_request(certificates);
     for (const tls::Certificate& certificate : certificates) {
       X509_STORE_add_cert(trusted, certificate.get());
-      if (side_ == TlsSide::kServer) SSL_CTX_add_client_CA(context_, certificate.get());
+      if (announce) SSL_CTX_add_client_CA(context_, certificate.get());
     }
     // As in Java, any certificate in the trust store is a trust anchor, even if it is not self-signed.
     X509_STORE_set_flags(trusted, X509_V_FLAG_PARTIAL_CHAIN);

@@ -4,6 +4,7 @@ broker logs."""
 import concurrent.futures
 import contextlib
 import re
+import socket
 import ssl
 import uuid
 
@@ -401,6 +402,29 @@ def test_listener_key_store_can_be_configured_only_in_zookeeper(kz, tmp_path):
         assert "the password is wrong" in broker.process.output()
     finally:
         cluster.close()
+
+
+def test_a_trust_store_may_have_more_names_than_a_handshake_can_list(kz, tmp_path):
+    authority, stores = secured.stores(tmp_path / "certs", "pem")
+    long_name = "/CN=pinned" + f"/OU={'u' * 60}" * 400  # 28 KB
+    pinned = [authority.issue(f"pinned{i}", f"{long_name}/O={i}").with_suffix(".crt").read_text() for i in range(3)]
+    trust = tmp_path / "trust.pem"
+    trust.write_text(authority.pem.read_text() + "".join(pinned))
+    port = kzlib.free_port()
+    context = ssl.create_default_context(cafile=authority.pem)
+    context.load_cert_chain(authority.issue("alice"))
+
+    def settings(broker):
+        return (
+            f"listeners=PLAINTEXT://localhost:{broker.port},SSL://localhost:{port}\nssl.client.auth=required\n"
+            f"{stores}ssl.truststore.location={trust}\n"
+        )
+
+    with (
+        contextlib.closing(Cluster(kz, tmp_path, implementations=("kz",), extra_of=settings)),
+        context.wrap_socket(socket.create_connection(("localhost", port)), server_hostname="localhost") as client,
+    ):
+        assert client.getpeercert()
 
 
 @pytest.mark.slow
