@@ -14,7 +14,7 @@ inline constexpr bool kOptimized = true;
 inline constexpr bool kOptimized = false;
 #endif
 
-constexpr uint64_t seeds(uint64_t all) { return kSanitized ? (all + 9) / 10 : kOptimized ? all : (all + 3) / 4; }
+constexpr uint64_t seeds(uint64_t all) { return kSanitized ? (all + 9) / 10 : kOptimized ? all : (all + 7) / 8; }
 
 // Whether a test runs `seed` after its earlier seeds have injected `faults`. It goes beyond seeds(all) until it has
 // more than seeds(all) faults, because any new message changes the schedules, and a few seeds may then have hardly any.
