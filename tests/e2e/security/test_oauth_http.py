@@ -15,6 +15,8 @@ from kzlib.security import certs
 from kzlib.security.oauth import Provider
 from kzlib.zookeeper import zklib
 
+pytestmark = pytest.mark.slow
+
 OAUTH = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required"
 
 

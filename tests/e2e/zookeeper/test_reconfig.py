@@ -210,6 +210,7 @@ def test_client_port_and_election_port_move(three):
     close(admin)
 
 
+@pytest.mark.slow
 def test_moving_the_client_port_needs_no_key_store_and_keeps_the_ports_if_it_fails(kz, tmp_path):
     authority = certs.Authority(tmp_path / "ca")
     key, (secure, moved) = authority.issue("server"), free_ports(2)
