@@ -6,6 +6,7 @@
 #include "core/base/file_descriptor.h"
 #include "core/tls/x500_name.h"
 #include "net/kafka/socket_server_impl.h"
+#include "net/lookup.h"
 
 namespace kz::net {
 
@@ -181,8 +182,11 @@ void SocketServer::Impl::close_all(const std::string& listener) {
 }
 
 Result<uint16_t> SocketServer::bind(const KafkaListenOptions& options) {
-  KZ_TRY(FileDescriptor socket,
-         listen_socket(options.host, options.port, options.backlog, options.receive_buffer_bytes));
+  auto listening = listen_socket(options.host, options.port, options.backlog, options.receive_buffer_bytes);
+  // The bind uses the last address of the name, which nothing else renews.
+  if (!listening && listening.error().code == Errc::kNotFound) prefetch_address(options.host);
+  KZ_TRY(FileDescriptor socket, std::move(listening));
+
   KZ_TRY(const uint16_t port, local_port(socket.get()));
   impl_->budget(TrafficClass::kUnauthenticated).retained.set_limit(options.unauthenticated_bytes_max);
   for (const TrafficClass traffic : {TrafficClass::kClient, TrafficClass::kInterBroker}) {

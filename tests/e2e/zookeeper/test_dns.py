@@ -9,6 +9,7 @@ import threading
 import pytest
 
 import kzlib
+from kzlib.kafka.cluster import Cluster
 from kzlib.system import namespaces
 from kzlib.zookeeper.ensemble import Ensemble
 from kzlib.zookeeper.zkwire import ZkConnection, buf
@@ -86,6 +87,25 @@ def test_a_server_is_found_at_its_new_address(dns, named):
     dns.addresses["zk1"] = "127.0.0.2"
     named[1].start()
     named.wait_serving()
+
+
+def test_a_listener_can_be_added_once_its_name_is_corrected(dns, tmp_path):
+    port = kzlib.free_port()
+    extra = "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,NEW:PLAINTEXT\n"
+    with contextlib.closing(Cluster(dns.kz, tmp_path, ["kz"], extra)) as cluster:
+        listeners = f"listeners=[PLAINTEXT://{cluster.bootstrap},NEW://new.test:{port}]"
+
+        def add_listener():
+            cluster.tool("configs", "--alter", "--broker", 0, "--delete-config", "listeners")
+            cluster.tool("configs", "--alter", "--broker", 0, "--add-config", listeners, check=0)
+            return True
+
+        dns.addresses["new"] = "192.0.2.1"
+        add_listener()
+        kzlib.wait_for("the failed bind", lambda: "not an address of" in cluster.brokers[0].process.output())
+
+        del dns.addresses["new"]
+        kzlib.wait_for("the new listener", lambda: add_listener() and kzlib.can_connect(port))
 
 
 def test_a_broker_reaches_zookeeper_although_each_lookup_outlasts_an_attempt(dns, named, tmp_path):
