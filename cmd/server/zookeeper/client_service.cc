@@ -128,6 +128,7 @@ void ClientService::move_port(const HostPort& to) {
   const auto bound = listen(wanted, "clientPort", port_tls_);
   if (!bound) {
     context_.logger.error("Error reconfiguring client port to {}: {}", to.text(), bound.error().message);
+    net::prefetch_address(wanted.host);  // the next attempt must not use an outdated address
     if (!same_port) return;
     if (const auto back = listen(*address_, "clientPort", port_tls_); !back) {
       context_.logger.error("{}", back.error().message);
