@@ -155,6 +155,12 @@ void prefetch_address(const std::string& host) {
   if (!host.empty() && parse_numeric(host, 0).empty()) look_up(host, 0, [](const auto&) {});
 }
 
+void forget_address(const std::string& host) {
+  Lookups& all = lookups();
+  MutexLock lock(all.mutex);
+  if (const auto it = all.known.find(host); it != all.known.end() && !it->second.pinned) all.known.erase(it);
+}
+
 void pin_address(const std::string& host) {
   Lookups& all = lookups();
   MutexLock lock(all.mutex);

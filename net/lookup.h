@@ -38,6 +38,9 @@ bool has_address(const std::string& host);
 // Looks up `host` in the background, for a connection that may be needed when DNS is down.
 void prefetch_address(const std::string& host);
 
+// Discards the last addresses of `host`, unless it is pinned. The next connection then waits for its query.
+void forget_address(const std::string& host);
+
 // Keeps the last addresses of `host` even if DNS says that the name does not exist. Kubernetes says so for the servers
 // of an ensemble that has no quorum. Source: MultipleAddresses.recreateSocketAddress @ 3.9.4.
 void pin_address(const std::string& host);

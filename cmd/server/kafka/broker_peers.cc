@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <set>
 #include <utility>
 
 #include "cmd/process/random_bytes.h"
@@ -90,13 +91,21 @@ client::ConnectionsConfig BrokerPeers::connections_config(const char* what, cons
 namespace {
 
 // After a failover, this broker may have to reach any other one for the first time, and DNS may be down by then.
-void prefetch_peer_addresses(const broker::MetadataImage& image, const config::KafkaConfig& config) {
+//
+// A broker that is not among `known` has registered since the last call. It may have moved, and another broker may have
+// its old address and would accept its requests. Returns `known` for the next call.
+std::set<BrokerId> prefetch_peer_addresses(const broker::MetadataImage& image, const config::KafkaConfig& config,
+                                           const std::set<BrokerId>& known) {
+  std::set<BrokerId> live;
   for (const auto& [id, peer] : image.brokers()) {
+    live.insert(id);
     for (const kafka::Endpoint& endpoint : peer.endpoints) {
       if (endpoint.listener != config.inter_broker_listener && endpoint.listener != config.control_listener) continue;
+      if (!known.contains(id)) net::forget_address(endpoint.host);
       if (!net::has_address(endpoint.host)) net::prefetch_address(endpoint.host);
     }
   }
+  return live;
 }
 
 }  // namespace
@@ -122,7 +131,8 @@ BrokerPeers::~BrokerPeers() { stop(); }
 
 broker::ClusterMember::Host BrokerPeers::host() {
   broker::ClusterMember::Host out;
-  out.channels = [this](const zkdata::BrokerNode& node) -> std::unique_ptr<broker::BrokerChannel> {
+  out.channels = [this, epochs = std::map<BrokerId, int64_t>()](
+                     const zkdata::BrokerNode& node) mutable -> std::unique_ptr<broker::BrokerChannel> {
     const config::KafkaConfig& config = broker_.config();
     const kafka::Endpoint* endpoint = broker::find_endpoint(node.endpoints, config.control_listener);
     if (endpoint == nullptr) {
@@ -130,6 +140,12 @@ broker::ClusterMember::Host BrokerPeers::host() {
           .error("{}", broker::missing_listener(node.id, config.control_listener, "it receives no control requests"));
       return nullptr;
     }
+
+    // The controller connects to a broker that has registered before prefetch_peer_addresses() learns of it.
+    int64_t& last_epoch = epochs.try_emplace(node.id, node.epoch).first->second;
+    const bool registered_again = std::exchange(last_epoch, node.epoch) != node.epoch;
+    if (registered_again || !broker_.replicas().image()->alive(node.id)) net::forget_address(endpoint->host);
+
     broker::RemoteChannel::Config channel;
     channel.controller_id = broker_.id();
     channel.protocol_version = config.protocol_version;
@@ -144,8 +160,8 @@ broker::ClusterMember::Host BrokerPeers::host() {
     log_dir_moves_->resume_moves(partitions);
     replication_->for_each([&](auto& fetchers) { fetchers.roles_changed(partitions); });
   };
-  out.on_metadata = [this] {
-    prefetch_peer_addresses(*broker_.replicas().image(), broker_.config());
+  out.on_metadata = [this, known = std::set<BrokerId>()]() mutable {
+    known = prefetch_peer_addresses(*broker_.replicas().image(), broker_.config(), known);
     if (!replication_) return;
     replication_->for_each([](auto& fetchers) { fetchers.metadata_changed(); });
   };

@@ -9,7 +9,7 @@ import threading
 import pytest
 
 import kzlib
-from kzlib.kafka.cluster import Cluster
+from kzlib.kafka.cluster import Broker, Cluster
 from kzlib.system import namespaces
 from kzlib.zookeeper.ensemble import Ensemble
 from kzlib.zookeeper.zkwire import ZkConnection, buf
@@ -106,6 +106,34 @@ def test_a_listener_can_be_added_once_its_name_is_corrected(dns, tmp_path):
 
         del dns.addresses["new"]
         kzlib.wait_for("the new listener", lambda: add_listener() and kzlib.can_connect(port))
+
+
+def test_brokers_that_swap_their_addresses_are_not_confused_while_dns_is_slow(dns, tmp_path):
+    port = kzlib.free_port()
+
+    def start(broker, ip):
+        dns.addresses[f"kafka{broker.id}"] = ip
+        broker.extra = (
+            f"listeners=PLAINTEXT://127.0.0.1:{broker.port},PEER://{ip}:{port}\ninter.broker.listener.name=PEER\n"
+            f"advertised.listeners=PLAINTEXT://127.0.0.1:{broker.port},PEER://kafka{broker.id}.test:{port}\n"
+            "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,PEER:PLAINTEXT\n"
+        )
+        broker.start()
+
+    with contextlib.closing(Cluster(dns.kz, tmp_path, implementations=())) as cluster:
+        cluster.brokers += [Broker(cluster, i) for i in range(3)]
+        for broker in cluster.brokers:
+            start(broker, f"127.0.0.1{broker.id}")
+        cluster.create_topic("before")
+
+        _, first, second = cluster.brokers
+        first.kill()
+        second.kill()
+        dns.delay = 0.3
+        start(first, "127.0.0.12")
+        start(second, "127.0.0.11")
+        cluster.create_topic("after", 3)
+        cluster.wait_in_sync("before")
 
 
 def test_a_broker_reaches_zookeeper_although_each_lookup_outlasts_an_attempt(dns, named, tmp_path):
