@@ -469,6 +469,8 @@ void Pipeline::on_synced(SessionId session, int32_t cxid, Now now, Effects& out)
   // The sync may be one of an earlier connection of the session, and the client may have used its xid again since.
   const RequestHeader& first = c->queue.front().header;
   if (first.xid != cxid || static_cast<OpCode>(first.type) != OpCode::kSync) return;
+  // A leader sends no sync for its barrier, so this is a client's. on_committed() removes that barrier.
+  if (c->queue.front().barrier && broadcast_.assigns_zxids()) return;
 
   const ConnId conn = c->id;
   const QueuedRequest entry = std::move(c->queue.front());

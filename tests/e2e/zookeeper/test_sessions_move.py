@@ -70,6 +70,26 @@ def test_uncommitted_write_precedes_the_requests_on_the_next_server(kz, tmp_path
         assert [new.reply(), new.reply()] == [(1, -110), (2, 0)]  # NodeExists
 
 
+def test_sync_with_the_xid_of_the_next_connections_barrier_does_not_stop_the_leader(kz, tmp_path):
+    with Ensemble(kz, tmp_path, {1: "kz", 2: "kz"}) as e:
+        leader = e.start().wait_serving()
+        follower = e[3 - leader]
+        old = Raw(e[leader].port)
+        follower.kill(signal.SIGSTOP)  # neither a sync nor a write completes
+        for connection_id in range(1, 900):  # below globalOutstandingLimit
+            old.send(connection_id - 2**31, 9, text("/"))
+        old.create(1, "/a")
+        old.send(-2, 11)
+        assert old.reply() == (-2, 0)
+
+        new = Raw(e[leader].port, old.session, old.password)
+        follower.kill(signal.SIGCONT)
+        new.send(1, 3, text("/a") + b"\0")
+        assert new.reply() == (1, 0)
+        new.create(2, "/b")
+        assert new.reply() == (2, 0)
+
+
 def test_requests_right_behind_the_connect_request_get_responses(three):
     """Java's Netty client sends its waiting requests without awaiting the connect response."""
     xids = range(1, 1001)
