@@ -45,9 +45,9 @@ Fallible<void> ClientService::load_kerberos() {
 std::expected<void, StartFailure> ClientService::open(BackupCommands::Server backup) {
   const zk::ZooConfig& config = context_.config;
   if (const zk::QuorumServer* self = context_.self(); ensemble_ && self && self->client) {
-    // The server.N line includes the client port (3.5 and later).
+    // The server.N line includes the client port (3.5 and later). Its host overrides a wildcard in clientPortAddress.
     address_ = HostPort{config.client_port_address, self->client->port};
-    if (address_->host.empty() && self->client->host != "0.0.0.0") address_->host = self->client->host;
+    if (self->client->host != "0.0.0.0") address_->host = self->client->host;
   } else if (config.client_port) {
     address_ = HostPort{config.client_port_address, *config.client_port};
   }

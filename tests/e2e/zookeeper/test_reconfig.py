@@ -363,6 +363,14 @@ def test_from_one_server_to_three(kz, tmp_path):
         close(admin)
 
 
+def test_client_address_of_the_server_line_overrides_a_wildcard_client_port_address(kz, tmp_path):
+    with Dynamic(kz, tmp_path, {1: "kz"}) as e:
+        e.write_config(1, [1], f"standaloneEnabled=false\nclientPort={e[1].port}\nclientPortAddress=0.0.0.0\n")
+        e.start().wait_serving()
+        with pytest.raises(ConnectionRefusedError):
+            socket.create_connection(("127.0.0.2", e[1].port), timeout=kzlib.LIMIT).close()
+
+
 def test_client_port_that_contradicts_the_server_line_is_rejected(kz, tmp_path):
     with Dynamic(kz, tmp_path, {1: "kz", 2: "kz"}) as e:
         e.write_config(1, [1, 2], EXTRA + "clientPort=1\n")
