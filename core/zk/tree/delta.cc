@@ -5,6 +5,11 @@ namespace {
 
 std::string_view key_of(std::string_view path) { return path == "/" ? std::string_view() : path; }
 
+Bytes data_of(const ChangeRecord& record) {
+  if (!record.data) return record.node->data();
+  return *record.data ? (*record.data)->bytes() : Bytes();
+}
+
 }  // namespace
 
 std::optional<ChangeRecord> Delta::get(std::string_view path) const {
@@ -77,16 +82,11 @@ void Delta::put(std::string_view path, ChangeRecord record) {
   if (tree_.options().digest_enabled) {
     const auto before = get(key);
     old_digest = before ? before->digest : 0;
-    Bytes data;
-    bool null = false;
-    if (record.data) {
-      null = !record.data->has_value();
-      if (!null) data = (*record.data)->bytes();
-    } else {
-      null = !record.node->has_data();
-      data = record.node->data();
-    }
-    record.digest = node_digest(key, null ? nullptr : &data, record.stat);
+
+    const Bytes data = data_of(record);
+    const bool same_data = before && data_of(*before).data() == data.data() && data_of(*before).size() == data.size();
+    record.digest =
+        same_data ? old_digest ^ digest_change(key, before->stat, record.stat) : node_digest(key, &data, record.stat);
   }
   store(key, std::move(record), old_digest);
 }

@@ -71,6 +71,11 @@ uint32_t node_digest(std::string_view path, const Bytes* data, const StatPersist
   return crc32(block, crc);
 }
 
+// A CRC is linear: the difference between those of two messages of one length does not depend on their common bytes.
+uint32_t digest_change(std::string_view path, const StatPersisted& from, const StatPersisted& to) {
+  return node_digest(path, nullptr, from) ^ node_digest(path, nullptr, to);
+}
+
 DataTree::DataTree(TreeOptions options) : options_(options) {
   const Bytes none;
   root_ = add_node(nullptr, "", &none);
@@ -262,6 +267,13 @@ void DataTree::redigest(Node* node, std::string_view path) {
   node->digest = fresh;
 }
 
+void DataTree::redigest_stat(Node* node, std::string_view path, const StatPersisted& before) {
+  if (!options_.digest_enabled) return;
+  const uint32_t fresh = node->digest ^ digest_change(path, before, persisted_of(*node));
+  digest_ += uint64_t{fresh} - uint64_t{node->digest};
+  node->digest = fresh;
+}
+
 void DataTree::set_data_unversioned(Node& node, std::string_view text) {
   const Bytes data = as_bytes(text);
   data_bytes_ += static_cast<int64_t>(data.size()) - node.data_length();
@@ -437,9 +449,10 @@ KeeperCode DataTree::create(const TxnHeader& header, std::string_view path, cons
     NodeExtra& parent_extra = pool_.more(*parent);
     if (parent_cversion == -1) parent_cversion = parent_extra.cversion + 1;
     if (parent_cversion > parent_extra.cversion) {
+      const StatPersisted before = persisted_of(*parent);
       parent_extra.cversion = parent_cversion;
       parent_extra.pzxid = header.zxid;
-      redigest(parent, parent_name);
+      redigest_stat(parent, parent_name, before);
     }
   }
   if (existing) {
@@ -478,8 +491,9 @@ KeeperCode DataTree::remove(std::string_view path, Zxid zxid, TreeEvents* events
   // Update pzxid even if the child is missing: a fuzzy snapshot may contain the parent's state from before the
   // deletion.
   if (NodeExtra& parent_extra = pool_.more(*parent); zxid > parent_extra.pzxid) {
+    const StatPersisted before = persisted_of(*parent);
     parent_extra.pzxid = zxid;
-    redigest(parent, parent_name);
+    redigest_stat(parent, parent_name, before);
   }
   const std::string_view name = base_name(path);
   Node* node = children_of(*parent).find(name);

@@ -62,6 +62,9 @@ struct TxnResult {
 
 // Returns the CRC-32 of a node's path ("" for the root), data and 60-byte stat, or 0 for nodes under /zookeeper/.
 uint32_t node_digest(std::string_view path, const Bytes* data, const StatPersisted& stat);
+// Returns the bits of a node's digest that flip when only its stat changes. It needs no pass over the data, which a
+// multi would otherwise make for each child that it creates or deletes.
+uint32_t digest_change(std::string_view path, const StatPersisted& from, const StatPersisted& to);
 
 class DataTree {
  public:
@@ -161,6 +164,8 @@ class DataTree {
   void quota_changed(std::string_view path, int64_t bytes_diff, int64_t count_diff);
   void recount_quota(std::string_view root);
   void redigest(Node* node, std::string_view path);  // call after changing stat or data
+  // The same, if only the stat has changed.
+  void redigest_stat(Node* node, std::string_view path, const StatPersisted& before);
   Node* after(const Node& node) const { return pool_.at(node.next); }
 
   TreeOptions options_;

@@ -60,6 +60,20 @@ def test_a_long_acl_does_not_slow_down_every_operation(server):
     assert c.call(*GET)[3].startswith(buf(b"new"))
 
 
+@pytest.mark.slow
+def test_a_large_parent_does_not_slow_down_the_changes_of_its_children(kz, tmp_path):
+    """With a checksum of the parent's data for each operation, these requests take ten minutes or more."""
+    server = zklib.ZkServer(kz, tmp_path, "tickTime=2000\njute.maxbuffer=64000000\n").start()
+    try:
+        c = creator(server, "/n", b"x" * 60_000_000)
+        children = [buf(f"/n/{i}") for i in range(20_000)]
+        assert c.call("multi", multi(*[("create", path + buf(b"") + OPEN + i32(0)) for path in children]))[2] == 0
+        assert c.call("multi", multi(*[("delete", path + i32(-1)) for path in children]))[2] == 0
+        assert c.call("delete", buf("/n") + i32(-1))[2] == 0
+    finally:
+        server.stop()
+
+
 def test_unread_responses_use_bounded_memory(server):
     other, before = creator(server, "/n", LARGE), peak_mb(server)
     scripts = [[GET] * 300, [set_data("/")] + [GET] * 300, [set_data("/"), GET_FOUR] * 100]
