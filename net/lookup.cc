@@ -4,6 +4,7 @@
 #include <netinet/in.h>
 
 #include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <deque>
 #include <map>
@@ -30,6 +31,7 @@ struct KnownName {
 
   std::optional<Result<std::vector<Address>>> last;
   bool pinned = false;
+  bool prefetched = false;
   uint64_t updated = 0;  // orders the names for eviction
 };
 
@@ -108,6 +110,15 @@ Duration query_age(const Name& name) {
   return it == all.waiting.end() ? Duration{} : std::chrono::steady_clock::now() - it->second.began;
 }
 
+// A server prefetches or pins the names of its peers, and learns when they move. Nothing tells a tool or the console
+// that an address now belongs to another host, so other names keep their addresses only for a connection that gave up.
+void forget_unless_peer(const std::string& host) {
+  Lookups& all = lookups();
+  MutexLock lock(all.mutex);
+  const auto it = all.known.find(host);
+  if (it != all.known.end() && !it->second.pinned && !it->second.prefetched) all.known.erase(it);
+}
+
 }  // namespace
 
 void look_up(const std::string& host, uint16_t port, OnLookup done) {
@@ -152,13 +163,19 @@ bool has_address(const std::string& host) {
 }
 
 void prefetch_address(const std::string& host) {
-  if (!host.empty() && parse_numeric(host, 0).empty()) look_up(host, 0, [](const auto&) {});
+  if (host.empty() || !parse_numeric(host, 0).empty()) return;
+
+  Lookups& all = lookups();
+  MutexLock lock(all.mutex);
+  all.entry_of(host).prefetched = true;
+  lock.unlock();
+  look_up(host, 0, [](const auto&) {});
 }
 
 void forget_address(const std::string& host) {
   Lookups& all = lookups();
   MutexLock lock(all.mutex);
-  if (const auto it = all.known.find(host); it != all.known.end() && !it->second.pinned) all.known.erase(it);
+  if (const auto it = all.known.find(host); it != all.known.end() && !it->second.pinned) it->second.last.reset();
 }
 
 void pin_address(const std::string& host) {
@@ -184,6 +201,7 @@ Result<std::vector<Address>> resolve_own_name(const std::string& host, uint16_t 
 struct AddressLookup::Shared {
   explicit Shared(AddressLookup* lookup) : owner(lookup) {}
   Guarded<AddressLookup*> owner;  // null once the lookup is canceled
+  std::atomic<bool> used_last_addresses = false;
 };
 
 void AddressLookup::start(const std::string& host, uint16_t port, Done done) {
@@ -194,12 +212,17 @@ void AddressLookup::start(const std::string& host, uint16_t port, Done done) {
   // Connections that join a slow query do not each wait again.
   timer_ = executor_.after(std::max(kLookupWait - query_age({host, 0}), Duration{}), [this, host, port] {
     timer_ = 0;
-    if (auto last = last_lookup(host, port); last && last->has_value()) finish(std::move(*last));
+    auto last = last_lookup(host, port);
+    if (!last || !last->has_value()) return;
+    shared_->used_last_addresses = true;
+    finish(std::move(*last));
   });
 
   // With port 0, all ports of a host share one query.
   look_up(host, 0, [shared = shared_, host, port](const Result<std::vector<Address>>& found) {
     auto addresses = last_lookup(host, port).value_or(with_port(found, port));
+    const bool still_waiting = shared->owner.with([](AddressLookup* owner) { return owner != nullptr; });
+    if (still_waiting || shared->used_last_addresses) forget_unless_peer(host);
 
     // Posts under the lock, because the executor may be destroyed right after the AddressLookup.
     shared->owner.with([&](AddressLookup* owner) {

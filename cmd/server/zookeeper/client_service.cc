@@ -115,6 +115,7 @@ void ClientService::move_port(const HostPort& to) {
 
   // listen() would block for a name that has no address yet.
   if (!net::has_address(host_of(to))) {
+    net::pin_address(to.host);
     return new_address_.start(to.host, to.port, [this, to](const auto& found) {
       if (found) return move_port(to);
       context_.logger.error("Error reconfiguring client port to {}: {}", to.text(),

@@ -11,6 +11,7 @@ import pytest
 import kzlib
 from kzlib.kafka.cluster import Broker, Cluster
 from kzlib.system import namespaces
+from kzlib.tools.console import Console
 from kzlib.zookeeper.ensemble import Ensemble
 from kzlib.zookeeper.zkwire import ZkConnection, buf
 
@@ -126,14 +127,24 @@ def test_brokers_that_swap_their_addresses_are_not_confused_while_dns_is_slow(dn
             start(broker, f"127.0.0.1{broker.id}")
         cluster.create_topic("before")
 
-        _, first, second = cluster.brokers
-        first.kill()
-        second.kill()
-        dns.delay = 0.3
-        start(first, "127.0.0.12")
-        start(second, "127.0.0.11")
-        cluster.create_topic("after", 3)
-        cluster.wait_in_sync("before")
+        with Console(dns.kz, tmp_path / "ui", "--bootstrap-server", f"kafka0.test:{port}") as console:
+
+            def ids_in_console():
+                responses = [console.api().request("GET", f"brokers/{i}/config") for i in range(3)]
+                rows = [row for response in responses if response.status == 200 for row in response.json]
+                return [int(row["value"]) for row in rows if row["key"] == "broker.id"]
+
+            assert ids_in_console() == [0, 1, 2]
+
+            _, first, second = cluster.brokers
+            first.kill()
+            second.kill()
+            dns.delay = 0.3
+            start(first, "127.0.0.12")
+            start(second, "127.0.0.11")
+            cluster.create_topic("after", 3)
+            cluster.wait_in_sync("before")
+            assert ids_in_console() == [0, 1, 2]
 
 
 def test_a_broker_reaches_zookeeper_although_each_lookup_outlasts_an_attempt(dns, named, tmp_path):

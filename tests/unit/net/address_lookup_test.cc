@@ -71,6 +71,8 @@ struct ScriptedDns {
 
 TEST_CASE("a failed lookup yields the last address, and a successful one replaces it") {
   ScriptedDns dns;
+  dns.respond(EAI_AGAIN);
+  prefetch_address("failing.test");
   CHECK(dns.find_after_response("failing.test", EAI_AGAIN) == "unknown");
   CHECK(dns.find_after_response("failing.test", 1) == "127.0.0.1:7");
   CHECK(dns.find_after_response("failing.test", EAI_AGAIN) == "127.0.0.1:7");
@@ -78,9 +80,17 @@ TEST_CASE("a failed lookup yields the last address, and a successful one replace
   CHECK(dns.find_after_response("failing.test", 2) == "127.0.0.2:7");
 }
 
+TEST_CASE("a name that is neither prefetched nor pinned does not keep an address that a connection has used") {
+  ScriptedDns dns;
+  CHECK(dns.find_after_response("other.test", 1) == "127.0.0.1:7");
+  dns.respond(EAI_AGAIN);
+  CHECK(dns.find("other.test") == "unknown");
+}
+
 TEST_CASE("only a pinned name keeps its address after DNS says that it does not exist") {
   ScriptedDns dns;
   pin_address("pinned.test");
+  prefetch_address("removed.test");
   for (const char* host : {"pinned.test", "removed.test"}) dns.find_after_response(host, 1);
   CHECK(dns.find_after_response("pinned.test", EAI_NONAME) == "127.0.0.1:7");
   CHECK(dns.find_after_response("removed.test", EAI_NONAME) == "unknown");
@@ -97,6 +107,9 @@ TEST_CASE("the late response to a canceled lookup is used while the next query i
 
   scripted_silence = true;
   CHECK(dns.find("late.test") == "127.0.0.3:7");
+
+  dns.respond(3);
+  CHECK_FALSE(has_address("late.test"));
 }
 
 TEST_CASE("a port whose name is being looked up blocks no reactor, and uses up no bind attempt") {
