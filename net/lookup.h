@@ -1,9 +1,10 @@
 // Asynchronous DNS lookups. getaddrinfo can block for half a minute and cannot be interrupted, so it runs on a small
 // pool of threads instead of a reactor. Concurrent lookups of the same name share one query.
 //
-// The process keeps the last addresses of each name, so that servers still reach each other while DNS is down or slow.
-// A response that the name does not exist discards them, because they may soon belong to another host, unless the name
-// is pinned. The functions are thread-safe.
+// The process keeps the last addresses of each prefetched or pinned name, so that servers still reach each other while
+// DNS is down or slow. A response that the name does not exist discards them, because they may soon belong to another
+// host, unless the name is pinned. Other names keep only a late response, for one connection.
+// The functions are thread-safe.
 #pragma once
 #include <functional>
 #include <memory>
