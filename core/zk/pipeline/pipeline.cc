@@ -593,7 +593,8 @@ void Pipeline::await_earlier_writes(ServerCnxn& c, Effects& out) {
     last->resumed = c.id;
   } else {
     // A learner needs a sync, because it does not know what other servers have forwarded. The sync follows the
-    // revalidation, after which the leader rejects their writes with SessionMoved.
+    // revalidation, after which the leader rejects their writes with SessionMoved. As in Apache, it cannot tell an
+    // observer master from its observers, so a late write through one of those can still follow the sync.
     if (broadcast_.sync(c.session, xid, out)) return;
   }
   cnxns_.enqueue(c, {.header = {xid, static_cast<int32_t>(OpCode::kSync)}, .write = true, .barrier = true}, out);
