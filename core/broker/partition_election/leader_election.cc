@@ -199,9 +199,12 @@ bool sole_member_stopped_cleanly(const ElectionInput& input, const Replicas& mem
 
 Row first_matching_row(const ElectionInput& input, const Replicas& members, const std::vector<BrokerId>& candidates) {
   const auto cannot_report = [&](const ElectionReplica& r) { return reported_log(input, r.id) == nullptr; };
+  // A replica that has started while the others were being asked may make an unclean election unnecessary.
+  const bool all_asked = std::ranges::all_of(
+      input.replicas, [&](const ElectionReplica& r) { return !r.online || r.asked || input.reports.contains(r.id); });
 
   if (complete_last_leader(input)) return Row::kLastLeaderIsComplete;
-  if (members.empty() && !input.unclean_allowed) return Row::kNoMember;
+  if (members.empty() && !(input.unclean_allowed && all_asked)) return Row::kNoMember;
   if (candidates.empty()) return Row::kNoCandidate;
   if (input.reports.size() >= input.replicas.size()) return Row::kAllReported;
   if (input.unclean_allowed) return Row::kUncleanAllowed;

@@ -58,6 +58,7 @@ struct ElectionResult {
 //   row                         reports                                                 decision
 //   kLastLeaderIsComplete       the last leader's log is complete                       its log leads
 //   kNoMember                   no member, and unclean elections are not allowed        the partition stays offline
+//                               or an online replica has yet to be asked
 //   kNoCandidate                no candidate has a usable log                           the partition stays offline
 //   kAllReported                every replica has reported                              the best candidate leads
 //   kUncleanAllowed             unclean elections are allowed                           the best candidate leads

@@ -1,4 +1,5 @@
 // Elections that compare the replicas' logs, and the order of logs.
+#include "core/broker/partition_election/leader_election.h"
 #include "core/kafka/log_end.h"
 #include "tests/unit/core/broker/controller/controller_cluster.h"
 
@@ -280,6 +281,18 @@ TEST_CASE("a topic that allows unclean elections does not wait for the other rep
   Outage c({1, 2}, {{"unclean.leader.election.enable", "true"}});
   c.start_with(1, LogEnd{0, 50});
   CHECK(c.leader() == 1);
+}
+
+TEST_CASE("an unclean election first asks a replica that has started meanwhile, but does not wait for its response") {
+  ElectionInput input{.current = {kNoLeader, 5, {1}}, .unclean_allowed = true, .reports = {{2, LogEnd{-1, 0}}}};
+  input.replicas = {{.id = 2, .broker_epoch = 20, .online = true, .asked = true},
+                    {.id = 1, .broker_epoch = 21, .online = true}};
+  const ElectionResult before = elect_leader(ElectionKind::kOffline, input);
+  CHECK(before.needs_reports);
+  CHECK_FALSE(before.state.has_value());
+
+  input.replicas[1].asked = true;
+  CHECK(elect_leader(ElectionKind::kOffline, input).state.value().leader == 2);
 }
 
 TEST_CASE("a reassignment removes no replica of a partition that waits") {
