@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <list>
 #include <map>
 #include <random>
@@ -95,6 +96,7 @@ class BrokerServer::Impl {
   broker::Services services();
   Task<Fallible<void>> join();
   Fallible<PeerAccess> peer_access(const broker::PeerLogin& login);
+  Task<> await_issuer_keys();
   void serve();
   void stop_service(bool clean);
   void release_resources();
@@ -384,6 +386,26 @@ Task<Fallible<void>> BrokerServer::Impl::join() {
   co_return storage_->write_identity(cluster_id_, id_);
 }
 
+// As in Apache Kafka, the first OAUTHBEARER client finds the keys fetched. Unlike there, an identity provider that is
+// down only delays the start.
+Task<> BrokerServer::Impl::await_issuer_keys() {
+  constexpr Duration kIssuerKeysWait = ms(5000), kIssuerKeysPoll = ms(10);
+  const auto has_keys = [this] {
+    return std::ranges::all_of(broker_->security().remote_issuers(), [this](const auto& issuer) {
+      return broker_->security().credentials().issuer_keys(issuer.first) != nullptr;
+    });
+  };
+  if (has_keys()) co_return;
+
+  control_.run_sync([this] { config_listener_->begin_service(); });  // starts the requests
+  const TimePoint deadline = home_->now().mono + kIssuerKeysWait;
+  while (!has_keys() && home_->now().mono < deadline) {
+    Future<bool> paused;
+    home_->after(kIssuerKeysPoll, [resume = paused.callback()] { resume(true); });
+    co_await paused;
+  }
+}
+
 void BrokerServer::Impl::serve() {
   socket_server_->start_accepting();
   control_.run_sync([this] {
@@ -415,6 +437,7 @@ Task<Fallible<void>> BrokerServer::Impl::start_steps() {
   KZ_CO_RETURN_IF_ERROR(co_await load());
   KZ_CO_RETURN_IF_ERROR(bind());
   KZ_CO_RETURN_IF_ERROR(co_await join());
+  co_await await_issuer_keys();
   serve();
   co_return Fallible<void>();
 }

@@ -486,6 +486,7 @@ def test_keys_and_tokens_come_from_a_provider_that_requires_http_1_1(kz, tmp_pat
         )  # a listener with a JWKS endpoint accepts only signed tokens
 
 
+@pytest.mark.slow
 def test_a_token_is_not_called_invalid_before_the_broker_has_the_keys(kz, tmp_path, zookeeper):
     """Java's clients connect again after a disconnect, but give up after an authentication error."""
     provider, port, secure = Provider(tmp_path), kzlib.free_port(), kzlib.free_port()
@@ -507,6 +508,10 @@ def test_a_token_is_not_called_invalid_before_the_broker_has_the_keys(kz, tmp_pa
         provider.keys = keys
         response = kzlib.wait_for("a response to the token", log_in)
         assert (response["ErrorCode"], response["AuthBytes"]) == (0, b"")
+
+    (tmp_path / "broker.log").unlink()
+    with running_broker(kz, broker_file(tmp_path, zookeeper, port, settings)):
+        assert log_in()["ErrorCode"] == 0  # the start has waited for the keys
 
 
 def test_an_openssl_without_random_numbers_is_an_error_and_no_crash(kz, tmp_path):
