@@ -159,7 +159,7 @@ def test_binary_data_and_deleteall_in_zk_cli(kz, tmp_path):
         theirs = java("org.apache.zookeeper.ZooKeeperMain", "-server", apache.address, input=script)
         mine = kzlib.run(kz, "zk-cli", "-server", ours.address, input=script)
     shown = mine.stdout.replace(ours.address, apache.address)  # the prompts have the address
-    expected = theirs.stdout.replace(" \n", "")  # JLine wraps the echo of a long command at column 80
+    expected = theirs.stdout.replace(" \r", "")  # JLine wraps the echo of a long command at column 80
     assert shown.partition("bnVsbA==\n")[2] == expected.partition("bnVsbA==\n")[2] != ""
     assert "Insufficient permission : /a/b\n" in mine.stderr and "Insufficient permission : /a/b\n" in theirs.stderr
 
