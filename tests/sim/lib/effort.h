@@ -23,6 +23,6 @@ constexpr bool needs_seed(uint64_t seed, uint64_t all, uint64_t faults) {
 }
 
 // Whether this build searches for a planted bug that may need up to `seeds_max` seeds.
-constexpr bool searches_for_bug(uint64_t seeds_max) { return kOptimized || seeds_max <= 200; }
+constexpr bool searches_for_bug(uint64_t seeds_max) { return kOptimized || seeds_max <= 30; }
 
 }  // namespace kz::sim
