@@ -32,16 +32,14 @@ bool stale(const kafka::MetadataResponse::MetadataResponseTopic& topic) {
 
 BrokerId bootstrap_id(size_t index) { return -1 - static_cast<BrokerId>(index); }
 
-// Ignores partition metadata with an older leader epoch, which comes from a lagging broker (KIP-320).
-void keep_newer_leaders(const Cluster& known, Cluster& fresh) {
-  for (auto& [name, topic] : fresh.topics) {
-    const TopicInfo* old = known.topic(name);
-    if (old == nullptr || !(old->id == topic.id)) continue;
-    for (auto& [index, partition] : topic.partitions) {
-      auto before = old->partitions.find(index);
-      if (before == old->partitions.end() || partition.leader_epoch < 0) continue;
-      if (before->second.leader_epoch > partition.leader_epoch) partition = before->second;
-    }
+// Ignores partition metadata with an older leader epoch, which comes from a lagging broker (KIP-320). A replaced leader
+// lacks a producer's latest batches, so its OUT_OF_ORDER_SEQUENCE_NUMBER would turn a retry into a duplicate.
+void keep_newer_leaders(const TopicInfo& known, TopicInfo& fresh) {
+  if (!(known.id == fresh.id)) return;
+  for (auto& [index, partition] : fresh.partitions) {
+    auto before = known.partitions.find(index);
+    if (before == known.partitions.end() || partition.leader_epoch < 0) continue;
+    if (before->second.leader_epoch > partition.leader_epoch) partition = before->second;
   }
 }
 
@@ -294,6 +292,23 @@ void KafkaClient::warn_of_errors(const kafka::MetadataResponse& response) {
   log_topics(kafka::ErrorCode::kTopicAuthorizationFailed, "Topic authorization failed for topics");
 }
 
+void KafkaClient::replace_cluster(Cluster fresh) {
+  std::map<std::string, TopicInfo> known = std::exchange(before_errors_, {});
+  known.merge(cluster_.topics);
+
+  for (auto& [name, topic] : fresh.topics) {
+    const auto old = known.find(name);
+    if (old == known.end()) continue;
+    if (topic.error == kafka::ErrorCode::kNone) {
+      keep_newer_leaders(old->second, topic);
+    } else if (!old->second.id.is_zero()) {
+      // Without an id, an error is the only sign that a topic was deleted and that its epochs start again.
+      before_errors_.insert(known.extract(old));
+    }
+  }
+  cluster_ = std::move(fresh);
+}
+
 void KafkaClient::on_metadata(Result<kafka::MetadataResponse> response) {
   metadata_running_ = false;
   const TimePoint at = now();
@@ -304,9 +319,7 @@ void KafkaClient::on_metadata(Result<kafka::MetadataResponse> response) {
   metadata_wanted_ |= !ok || std::any_of(response->topics.begin(), response->topics.end(),
                                          [](const auto& topic) { return stale(topic); });
   if (ok) {
-    Cluster fresh = cluster_from(std::move(*response));
-    keep_newer_leaders(cluster_, fresh);
-    cluster_ = std::move(fresh);
+    replace_cluster(cluster_from(std::move(*response)));
     has_metadata_ = true;
     metadata_at_ = at;
     ++updates_;

@@ -97,6 +97,7 @@ class KafkaClient {
   bool no_broker_reachable();
   void request_metadata_now();  // skips the backoff; used when the topics change
   void pump_metadata();
+  void replace_cluster(Cluster fresh);
   void on_metadata(Result<kafka::MetadataResponse> response);
   void warn_of_errors(const kafka::MetadataResponse& response);
 
@@ -107,6 +108,7 @@ class KafkaClient {
   BrokerConnections connections_;
 
   Cluster cluster_;
+  std::map<std::string, TopicInfo> before_errors_;  // the last good metadata of the topics that now have an error
   bool has_metadata_ = false;
   uint64_t updates_ = 0;
   std::set<std::string> topics_;

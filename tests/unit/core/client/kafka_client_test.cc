@@ -93,12 +93,23 @@ TEST_CASE("metadata with an older leader epoch is ignored") {
   f.brokers.cluster.brokers.push_back({1, "b1", 1001, std::nullopt});
   f.brokers.add_topic("t", 1, 1);
   f.brokers.cluster.topics[0].partitions[0].leader_epoch = 5;
+  f.brokers.cluster.topics[0].topic_id = {7, 7};
   f.client->add_topic("t");
   f.executor.settle();
+
+  SUBCASE("in the next response") {}
+  SUBCASE("after a broker did not know the topic") {
+    const auto topics = std::exchange(f.brokers.cluster.topics, {});
+    f.client->request_metadata();
+    f.executor.advance(ms(500));
+    REQUIRE(f.client->cluster().leader({"t", 0}) == -1);
+    f.brokers.cluster.topics = topics;
+  }
+
   f.brokers.cluster.topics[0].partitions[0].leader_epoch = 4;
   f.brokers.cluster.topics[0].partitions[0].leader_id = 0;
   f.client->request_metadata();
-  f.executor.advance(ms(200));
+  f.executor.advance(ms(2000));
   CHECK(f.client->cluster().leader({"t", 0}) == 1);
 }
 
