@@ -162,7 +162,7 @@ void SimBroker::check(broker::Partition& partition) {
   // the start of the epoch. A truncation into a gap, as after an unclean election, goes back to the start of the gap.
   const bool lags_in_cleaned_log =
       scenario_.cleaner_removes_records(tp.topic) && !state.is_leader &&
-      (seen.high_watermark < committed_.end(tp) || seen.high_watermark > committed_.first_loss(tp));
+      (seen.high_watermark < committed_.end(tp) || seen.high_watermark >= committed_.first_loss(tp));
   // A log restarts at the base offset of the batch that contains the leader's log start offset.
   const bool was_deleted = seen.high_watermark <= committed_.deletable_below(tp);
   if (end < std::min(seen.high_watermark, committed_.first_loss(tp)) && !lags_in_cleaned_log && !was_deleted) {
