@@ -27,12 +27,21 @@ class MemoryBudget {
     do {
       if (before > 0 && before + bytes > ceiling) return nullptr;
     } while (!used_->compare_exchange_weak(before, before + bytes, std::memory_order_relaxed));
-    return {used_.get(), [used = used_, bytes](const void*) { used->fetch_sub(bytes, std::memory_order_relaxed); }};
+    return reservation_of(bytes);
+  }
+  // Takes the bytes even if they do not fit. Something else must bound them.
+  Reservation charge(size_t bytes) {
+    used_->fetch_add(bytes, std::memory_order_relaxed);
+    return reservation_of(bytes);
   }
   size_t limit() const { return limit_; }
   size_t used() const { return used_->load(std::memory_order_relaxed); }
 
  private:
+  Reservation reservation_of(size_t bytes) const {
+    return {used_.get(), [used = used_, bytes](const void*) { used->fetch_sub(bytes, std::memory_order_relaxed); }};
+  }
+
   const size_t limit_;
   const std::shared_ptr<std::atomic<size_t>> used_ = std::make_shared<std::atomic<size_t>>(0);
 };

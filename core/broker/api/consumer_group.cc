@@ -43,9 +43,12 @@ void submit_heartbeat(const std::shared_ptr<PendingHeartbeat>& pending, Caller c
 
   // A returned expression must first be matched against the topic names. A worker does that in steps, and then the
   // heartbeat is submitted again with the result. The job outlives its connection, so it needs a memory reservation,
-  // which also bounds the number of compiled expressions. If reserve() fails, it has closed the connection.
+  // which also bounds the number of compiled expressions.
   if (!regex) return;
-  if (!pending->context->reserve(RegexResolver::kMemoryBytes)) return;
+  if (!pending->context->reserve(RegexResolver::kMemoryBytes)) {
+    return pending->context->respond(
+        heartbeat_error(kafka::ErrorCode::kCoordinatorLoadInProgress, "The memory for requests is in use"));
+  }
   auto resolver = std::make_shared<RegexResolver>(std::move(*regex), broker.image(), acls_version,
                                                   describable_topics(authorizer, *pending->context));
   // offload() calls this function on a worker thread again and again, until it returns false.

@@ -24,14 +24,14 @@ void handle(const Services& services, RequestContext& context, kafka::FetchReque
   }
 
   // begin_request() activates the entries that may have something to report, for example because the reader or the ACLs
-  // have changed. Only active entries are read, so memory is reserved only for them. If the memory budget is exhausted,
-  // reserve() closes the connection.
+  // have changed. Only active entries are read, so only they are charged. The memory of the request or the budget for
+  // fetch sessions bounds their number.
   FetchSession& session = lease->session();
   const Authorizer* const authorizer = broker.security().authorizer();
   session.begin_request({context.connection().id, context.version(), request.replica_id, request.isolation_level,
                          authorizer != nullptr ? authorizer->version() : 0},
                         context.now().mono);
-  if (!context.reserve(FetchOperation::memory_bytes(session.active().size()))) return;
+  context.charge(FetchOperation::memory_bytes(session.active().size()));
 
   // Followers are exempt from the request quota. A consumer's fetch quota also limits the size of its response.
   FetchOperation::Options options;

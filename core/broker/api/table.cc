@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <array>
+#include <memory>
 
+#include "core/base/log.h"
 #include "core/broker/api/authorize/access.h"
 #include "core/broker/api/authorize/authorize.h"
 #include "core/broker/api/handlers.h"
@@ -12,14 +14,53 @@
 namespace kz::broker {
 namespace {
 
+// A request whose decoded form does not fit into the budget yet. It keeps only its bytes, and is decoded again later.
+struct WaitingRequest {
+  const Services& services;
+  RequestContext context;
+  Slice body;
+  size_t weight = 0;  // in bytes
+};
+
+// The connection reads no further request meanwhile. Call it on the reactor.
+void wait_for_memory(std::shared_ptr<WaitingRequest> request, Duration waited = {}) {
+  constexpr Duration kRetryAfter = ms(20), kWarnAfter = ms(500);
+  RequestContext& context = request->context;
+  if (context.session().closed()) return;
+
+  if (context.reserve(request->weight)) {
+    Reader body(request->body);
+    // These bytes have been decoded before, so this cannot fail.
+    (void)find_served_api(context.header().api_key)->handle(request->services, context, body);
+    return;
+  }
+
+  if (waited == kWarnAfter) {
+    log::Logger("kafka.server.KafkaApis")
+        .warn("Not reading from {} until memory for requests is free: its {} request needs {} bytes when it is decoded",
+              context.describe_client(), kafka::api_name(context.header().api_key), request->weight);
+  }
+  context.reactor().after(kRetryAfter, [request, next = waited + kRetryAfter] { wait_for_memory(request, next); });
+}
+
 template <class Request>
 Status decode_and_handle(const Services& services, RequestContext& context, Reader& body) {
   const MemoryBudget& budget = services.broker.resources().requests(context.session().traffic_class());
   // Only Produce shares the frame's memory. Otherwise a few retained bytes would keep the whole frame alive.
   kafka::RequestDecoding decoding{.weight_max = std::min(kafka::kMessageWeightMax, budget.limit()),
                                   .share_frame = std::is_same_v<Request, kafka::ProduceRequest>};
+  Reader unread = body;
   KZ_TRY(Request request, kafka::decode_request_body<Request>(body, context.version(), decoding));
-  if (!context.reserve(decoding.weight)) return {};
+
+  // A request that has waited has its reservation already.
+  if (context.reserved_bytes() == 0 && !context.reserve(decoding.weight)) {
+    // The frame is charged to the connection, so that waiting requests do not keep others from being read.
+    context.park(context.request_bytes());
+    wait_for_memory(std::make_shared<WaitingRequest>(services, std::move(context), unread.slice(unread.remaining()),
+                                                     decoding.weight));
+    return {};
+  }
+
   if constexpr (std::is_same_v<Request, kafka::FetchRequest>) {
     // Authorization, quotas and the handler all read replica_id, so they cannot disagree about who is fetching.
     if (context.version() >= Request::kReplicaStateSince) request.replica_id = request.replica_state.replica_id;

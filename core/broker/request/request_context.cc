@@ -1,6 +1,5 @@
 #include "core/broker/request/request_context.h"
 
-#include "core/base/log.h"
 #include "core/broker/request/request_resources.h"
 #include "core/kafka/api.h"
 #include "core/kafka/message/add_partitions_to_txn.h"
@@ -29,26 +28,27 @@ std::string RequestContext::describe_client() const {
                      connection().listener, session_->describe());
 }
 
+// Ordinary requests are small, and do not touch the shared budget. Once a request is larger, all of its memory is taken
+// from the budget.
+size_t RequestContext::budget_share(size_t bytes) const {
+  if (reserved_bytes_ + bytes <= MemoryBudget::kSmallBytes) return 0;
+  return reserved_bytes_ <= MemoryBudget::kSmallBytes ? reserved_bytes_ + bytes : bytes;
+}
+
 bool RequestContext::reserve(size_t bytes) {
-  reserved_bytes_ += bytes;
-  unbudgeted_bytes_ += bytes;
-
-  // Ordinary requests are small, and do not touch the shared budget. Once a request is larger, all of its memory is
-  // taken from the budget.
-  if (reserved_bytes_ <= MemoryBudget::kSmallBytes) return true;
-  MemoryBudget& budget = session_->resources().requests(session_->traffic_class());
-  if (auto reservation = budget.reserve(std::exchange(unbudgeted_bytes_, 0))) {
+  if (const size_t share = budget_share(bytes); share > 0) {
+    auto reservation = session_->resources().requests(session_->traffic_class()).reserve(share);
+    if (!reservation) return false;
     reservations_.push_back(std::move(reservation));
-    return true;
   }
+  reserved_bytes_ += bytes;
+  return true;
+}
 
-  log::Logger("kafka.server.KafkaApis")
-      .warn(
-          "Closing the connection from {}: its {} request needs {} bytes, and {} of the {} bytes for requests in "
-          "flight are in use. Send smaller requests, or give the broker more memory",
-          describe_client(), kafka::api_name(header_.api_key), reserved_bytes_, budget.used(), budget.limit());
-  close();
-  return false;
+void RequestContext::charge(size_t bytes) {
+  if (const size_t share = budget_share(bytes); share > 0)
+    reservations_.push_back(session_->resources().requests(session_->traffic_class()).charge(share));
+  reserved_bytes_ += bytes;
 }
 
 std::shared_ptr<RequestCost> RequestContext::start_request_quota() {

@@ -52,9 +52,11 @@ class RequestContext {
 
   // ---- memory accounting; call on the reactor ----
 
-  // Reserves additional memory for the lifetime of the context. If the budget is exhausted, logs the reason, closes the
-  // connection and returns false.
+  // Reserves additional memory for the lifetime of the context. Returns false, and changes nothing, if the budget is
+  // exhausted.
   [[nodiscard]] bool reserve(size_t bytes);
+  // Like reserve(), but may exceed the budget. For memory that an earlier reservation or another budget bounds.
+  void charge(size_t bytes);
   size_t reserved_bytes() const { return reserved_bytes_; }
   // Before a long wait: charges the connection for `bytes` instead of the request's frame. See Reply::park.
   void park(size_t bytes) {
@@ -159,6 +161,8 @@ class RequestContext {
   }
 
  private:
+  // Returns how much the shared budget must give for `bytes` more.
+  size_t budget_share(size_t bytes) const;
   template <class Response>
   void encode_and_send(const Response& response) {
     timer_.count_errors(response);
@@ -179,7 +183,6 @@ class RequestContext {
   IncomingRequest request_;
   size_t request_bytes_;
   size_t reserved_bytes_ = 0;
-  size_t unbudgeted_bytes_ = 0;  // the part of reserved_bytes_ not yet taken from the shared budget
   std::vector<MemoryBudget::Reservation> reservations_;
   std::shared_ptr<RequestCost> cost_;  // null if no request quota applies
   TimePoint throttled_until_;

@@ -428,6 +428,36 @@ def test_requests_wait_for_worker_memory(broker):
         assert all(pool.map(lambda _: broker.send(data).recv(4), range(10)))
 
 
+@needs_memory_limit
+def test_a_request_waits_for_the_memory_of_its_decoded_form(broker):
+    def join(member="", protocols=1):
+        names = [{"Name": f"n{i}", "Metadata": b""} for i in range(protocols)]
+        return dict(
+            GroupId="g",
+            MemberId=member,
+            SessionTimeoutMs=600_000,
+            RebalanceTimeoutMs=600_000,
+            ProtocolType="p",
+            Protocols=names,
+        )
+
+    broker.client.ask("FindCoordinator", 0, Key="g")
+    first = kzlib.wait_for("the coordinator", lambda: broker.client.ask("JoinGroup", 1, **join())["MemberId"])
+
+    # The second member's request holds about 15 MiB until the first member has joined again.
+    broker.send(request("JoinGroup", 1, **join(protocols=120_000)))
+    rebalance_in_progress = 27
+    heartbeat = dict(GroupId="g", GenerationId=1, MemberId=first)
+    kzlib.wait_for(
+        "the rebalance", lambda: broker.client.ask("Heartbeat", 0, **heartbeat)["ErrorCode"] == rebalance_in_progress
+    )
+
+    large = broker.send(request("DescribeLogDirs", 1, Topics=[{"Topic": "t" * 30000, "Partitions": list(range(1000))}]))
+    broker.logged("until memory for requests is free: its DescribeLogDirs request needs")
+    assert broker.client.ask("JoinGroup", 1, **join(first))["ErrorCode"] == 0
+    assert large.recv(4)
+
+
 @pytest.mark.slow
 @needs_memory_limit
 def test_jobs_of_closed_connections_are_bounded(broker):
