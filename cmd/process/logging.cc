@@ -367,7 +367,7 @@ bool start_audit_logging(const std::string& logger, const std::string& file, Rol
   if (sink->file().open()) return false;
   auto dedicated = std::make_shared<spdlog::logger>("audit", std::move(sink));
   dedicated->flush_on(spdlog::level::trace);
-  g_routes[logger] = {std::move(dedicated), LogLayout::kAudit};
+  g_routes[logger] = {std::move(dedicated), LogLayout::kAudit, true};
   return true;
 }
 

@@ -63,8 +63,8 @@ struct ServerLog {
 // Starts logging for a server. Standard output replaces a file that cannot be opened. This starts a thread, so call it
 // after any fork.
 void start_server_logging(const ServerLog& to);
-// Sends the lines of `logger` only to `file`, like the audit log in ZooKeeper's conf/log4j.properties. Writes are
-// synchronous, so no line is dropped. Call this before other threads log. Returns false if the file cannot be opened.
+// Sends the lines of `logger` only to `file`, like the audit log in ZooKeeper's conf/log4j.properties. Call this
+// after start_server_logging(), and before other threads log. Returns false if the file cannot be opened.
 bool start_audit_logging(const std::string& logger, const std::string& file, RollingPolicy policy);
 // Starts logging for a tool: WARN and above on stderr.
 void start_tool_logging(LogLayout layout = LogLayout::kKafkaTool, log::Level level = log::Level::kWarn);

@@ -82,6 +82,23 @@ def test_denials_delay_their_client(kz, tmp_path, start, zookeeper):
     os.close(log.fd)
 
 
+def test_a_hung_audit_file_does_not_stop_zookeeper(kz, tmp_path):
+    log, count = UnreadLog(tmp_path / "zookeeper_audit.log"), 200
+    server = zklib.ZkServer(
+        kz, tmp_path / "zk", extra="audit.enable=true\n", env={"ZOO_LOG_DIR": str(tmp_path)}
+    ).start()
+    try:
+        # The lines are several times as large as the pipe.
+        client = ZkConnection(server.port)
+        for i in range(count):
+            client.call("create", create(f"/{i}-{'x' * 1000}"))
+        log.read_until("all lines", lambda text: text.count(b"operation=create") == count)
+        client.close()
+    finally:
+        server.process.kill()
+        os.close(log.fd)
+
+
 def test_audited_writes_delay_their_client(zookeeper):
     port, log = zookeeper
     writer, reader = ZkConnection(port), ZkConnection(port)
