@@ -105,24 +105,38 @@ std::string process_metrics(storage::FileSystem& fs, int64_t started_ms) {
   return out;
 }
 
-void refresh_environment(zk::ServerEnvironment& environment, std::string_view word, storage::FileSystem& fs,
-                         const storage::zk::DataDir& data_dir) {
+EnvironmentReader::Directories EnvironmentReader::read_directories(storage::FileSystem& fs, const std::string& data,
+                                                                   const std::string& log) {
+  Directories out{directory_bytes(fs, data), directory_bytes(fs, log)};
+  const auto files = storage::zk::list_by_zxid(fs, data, storage::zk::kSnapshotPrefix);
+  if (files && !files->empty())
+    out.snapshot = {files->back().zxid, newest_snapshot_seconds(fs, data + "/" + files->back().name)};
+  return out;
+}
+
+void EnvironmentReader::refresh(zk::ServerEnvironment& environment, std::string_view word,
+                                const storage::zk::DataDir& data_dir) {
+  constexpr Duration kWaitMax = ms(200);
   environment.version = kZooKeeperRelease;
   environment.build = kBuiltOn;
   if (word == "envi") fill_lines(environment);
-  if (word == "mntr") fill_descriptors(environment, fs);
-  if (word == "lsnp") {
-    environment.snapshot.reset();
-    const auto files = storage::zk::list_by_zxid(fs, data_dir.snapshot_dir(), storage::zk::kSnapshotPrefix);
-    if (files && !files->empty()) {
-      environment.snapshot = {files->back().zxid,
-                              newest_snapshot_seconds(fs, data_dir.snapshot_dir() + "/" + files->back().name)};
-    }
-  }
-  if (word == "dirs" || word == "conf" || word == "mntr") {
-    environment.data_dir_bytes = directory_bytes(fs, data_dir.snapshot_dir());
-    environment.log_dir_bytes = directory_bytes(fs, data_dir.log_dir());
-  }
+  if (word == "mntr") fill_descriptors(environment, fs_);
+  if (word != "dirs" && word != "conf" && word != "lsnp") return;
+
+  const auto take_result = [&](Duration wait) {
+    if (reading_.wait_for(wait) != std::future_status::ready) return;
+    const Directories read = reading_.get();
+    environment.data_dir_bytes = read.data_bytes;
+    environment.log_dir_bytes = read.log_bytes;
+    environment.snapshot = read.snapshot;
+  };
+
+  // Only the request that starts a reading waits for it. The result of a slow one is kept for later requests.
+  if (reading_.valid()) take_result({});
+  if (reading_.valid()) return;
+  reading_ =
+      std::async(std::launch::async, read_directories, std::ref(fs_), data_dir.snapshot_dir(), data_dir.log_dir());
+  take_result(kWaitMax);
 }
 
 }  // namespace kz::server

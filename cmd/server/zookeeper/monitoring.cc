@@ -185,7 +185,7 @@ void Monitoring::recovered(const storage::zk::DataDir::Recovery& recovery, const
 const zk::ServerEnvironment& Monitoring::refresh(std::string_view word, const storage::zk::DataDir& data_dir,
                                                  const GroupCommit& commit, net::ZkServerConnections& clients,
                                                  uint16_t port) {
-  refresh_environment(environment_, word, fs_, data_dir);
+  reader_.refresh(environment_, word, data_dir);
   environment_.client_port = port;
   environment_.fsync_threshold_exceeded = commit.slow_syncs();
   environment_.tls_handshakes = static_cast<int64_t>(clients.handshakes());

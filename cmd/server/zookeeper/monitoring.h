@@ -68,6 +68,7 @@ class Monitoring {
   log::Logger metrics_logger_{"PrometheusMetricsProvider"};
   zk::Metrics metrics_;
   zk::ServerEnvironment environment_;
+  EnvironmentReader reader_{fs_};
 };
 
 }  // namespace kz::server

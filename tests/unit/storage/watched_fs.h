@@ -14,6 +14,7 @@ class WatchedFs final : public storage::FileSystem {
   std::function<void()> after_rename = [] {};
   std::function<void()> before_read = [] {};
   std::function<void()> after_read = [] {};
+  std::function<void()> before_list = [] {};
   bool room_for_renames = true;
   std::string full_directory;  // space() reports that it has no room
 
@@ -34,7 +35,10 @@ class WatchedFs final : public storage::FileSystem {
   Status sync_file_system(const std::string& path) override { return to_.sync_file_system(path); }
   Result<storage::FileInfo> stat(const std::string& path) override { return to_.stat(path); }
   Status set_modified(const std::string& path, int64_t mtime_ms) override { return to_.set_modified(path, mtime_ms); }
-  Result<std::vector<std::string>> list(const std::string& directory) override { return to_.list(directory); }
+  Result<std::vector<std::string>> list(const std::string& directory) override {
+    before_list();
+    return to_.list(directory);
+  }
   Result<std::unique_ptr<storage::FileLock>> lock(const std::string& path) override { return to_.lock(path); }
   Result<std::pair<int64_t, int64_t>> space(const std::string& path) override {
     return path == full_directory ? std::pair<int64_t, int64_t>(1 << 30, 0) : to_.space(path);

@@ -1,12 +1,15 @@
 // The parts of a ZooKeeper server, without a server.
 #include <doctest/doctest.h>
 #include <atomic>
+#include <latch>
+#include <thread>
 
 #include "cmd/server/zookeeper/client_service.h"
 #include "cmd/server/zookeeper/quorum_port.h"
 #include "storage/zk/epoch_files.h"
 #include "tests/sim/lib/sim_disk.h"
 #include "tests/unit/net/socket_client.h"
+#include "tests/unit/storage/watched_fs.h"
 #include "tests/unit/storage/zk/workload.h"
 
 namespace kz::server {
@@ -152,6 +155,30 @@ TEST_CASE_FIXTURE(ZkParts, "QuorumPort installs a snapshot only after its signat
     CHECK(db.state().last_zxid() == 10);
     CHECK(db.state().tree.digest() == workload.model().tree.digest());
   });
+}
+
+TEST_CASE("monitoring does not wait for a data directory that hangs") {
+  sim::SimDisk disk{1};
+  REQUIRE(disk.create_directories("/data/version-2"));
+  REQUIRE(disk.open("/data/version-2/snapshot.7", storage::OpenMode::kCreateNew));
+  kz::test::WatchedFs fs(disk);
+  const auto opened = storage::zk::DataDir::open(fs, {.data_dir = "/data", .data_log_dir = "/data"});
+  REQUIRE(opened);
+  const storage::zk::DataDir& data_dir = **opened;
+  std::latch responds(1);
+  fs.before_list = [&] { responds.wait(); };
+
+  EnvironmentReader reader(fs);
+  zk::ServerEnvironment environment;
+  for (const char* word : {"mntr", "dirs", "conf", "lsnp"}) reader.refresh(environment, word, data_dir);
+  CHECK(!environment.snapshot);
+
+  responds.count_down();
+  while (!environment.snapshot) {
+    std::this_thread::yield();
+    reader.refresh(environment, "lsnp", data_dir);
+  }
+  CHECK(environment.snapshot->first == 7);
 }
 
 }  // namespace
