@@ -95,6 +95,16 @@ bool has_short_key(const X509* certificate) {
   return EVP_PKEY_get_bits(key) < (elliptic ? 224 : 1024);
 }
 
+// Java 17 verifies signatures on three curves only. Source: ECDSAOperations.java and ECOperations.java.
+bool has_unsupported_curve(const X509* signer) {
+  const EVP_PKEY* const key = X509_get0_pubkey(signer);
+  if (key == nullptr || !EVP_PKEY_is_a(key, "EC")) return false;
+  char curve[64] = "";
+  EVP_PKEY_get_group_name(key, curve, sizeof curve, nullptr);
+  constexpr int kSupported[] = {NID_X9_62_prime256v1, NID_secp384r1, NID_secp521r1};
+  return std::ranges::count(kSupported, OBJ_txt2nid(curve)) == 0;
+}
+
 // OpenSSL takes a certificate that has the name of its CA, and no key identifiers, for self-signed. It then checks
 // neither the signature nor the CA, so this function does.
 bool is_signed_by_ca_of_same_name(X509_STORE_CTX* chain, X509* peer) {
@@ -102,8 +112,8 @@ bool is_signed_by_ca_of_same_name(X509_STORE_CTX* chain, X509* peer) {
   int bits = 0;
   if (X509_get_signature_info(peer, nullptr, nullptr, &bits, nullptr) != 1 || bits < kSecurityBitsMin) return false;
   const auto is_its_ca = [peer](X509* ca) {
-    return is_marked_as_ca(ca) && !has_short_key(ca) && X509_get_ext_by_NID(ca, NID_name_constraints, -1) < 0 &&
-           is_current_signer(ca, peer);
+    return is_marked_as_ca(ca) && !has_short_key(ca) && !has_unsupported_curve(ca) &&
+           X509_get_ext_by_NID(ca, NID_name_constraints, -1) < 0 && is_current_signer(ca, peer);
   };
   return find_trusted(chain, X509_get_issuer_name(peer), is_its_ca) != nullptr;
 }
@@ -173,6 +183,7 @@ int java_only_error(X509_STORE_CTX* chain, PeerUsage usage) {
   const bool is_anchor = depth >= X509_STORE_CTX_get_num_untrusted(chain);
   if (!is_anchor && has_unsupported_critical_extension(certificate)) return X509_V_ERR_UNHANDLED_CRITICAL_EXTENSION;
   if (depth == 0) return usage_error(certificate, usage);
+  if (has_unsupported_curve(certificate)) return X509_V_ERR_UNSUPPORTED_SIGNATURE_ALGORITHM;
   return is_marked_as_ca(certificate) ? X509_V_OK : X509_V_ERR_INVALID_CA;
 }
 

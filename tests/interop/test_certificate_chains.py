@@ -29,6 +29,10 @@ CURVES = {  # the order, and the generator's x coordinate (FIPS 186-4)
         0x6B17D1F2E12C4247F8BCE6E563A440F277037D812DEB33A0F4A13945D898C296,
     ),
     "P-192": (0xFFFFFFFFFFFFFFFFFFFFFFFF99DEF836146BC9B1B4D22831, 0x188DA80EB03090F67CBF20EB43A18800F4FF0AFD82FF1012),
+    "secp256k1": (
+        0xFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFEBAAEDCE6AF48A03BBFD25E8CD0364141,
+        0x79BE667EF9DCBBAC55A06295CE870B07029BFCDB2DCE28D959F2815B16F81798,
+    ),
 }
 
 
@@ -218,9 +222,10 @@ def special_cells():
     yield [Shape("peer")], [Shape("peer", key="root")]
     yield [Shape("peer")], [Shape("peer", "ca", key="root")]
 
-    short = Shape("root", "ca", key="short")
-    yield [Shape("peer", "", short)], [short]
-    yield [Shape("root", "", short, key="peer")], [short]
+    for key in "short", "other-curve":
+        root = Shape("root", "ca", key=key)
+        yield [Shape("peer", "", root)], [root]
+        yield [Shape("root", "", root, key="peer")], [root]
     path = chain("other-key-id", "ca key-id", "ca")
     yield path[:1], [path[1]]
     yield path, [path[2]]
@@ -258,7 +263,7 @@ class Matrix:
         return self.dir / str(number) / name
 
     def key(self, name):
-        return Key(self.dir / f"{name}.key", "P-192" if name == "short" else "P-256")
+        return Key(self.dir / f"{name}.key", {"short": "P-192", "other-curve": "secp256k1"}.get(name, "P-256"))
 
     def encode(self, number, shape):
         def name(of):
