@@ -97,7 +97,8 @@ class OutageOutcome:
     acknowledged: set = dataclasses.field(default_factory=set)  # (write, partition name)
     lost: set = dataclasses.field(default_factory=set)  # acknowledged, but not returned in some check
     # One of the limits in docs/reference/restarts.md: the whole ISR was down under a running controller, which then
-    # elected a leader before some member was back. Apache's controller waits for one member, which may be that one.
+    # elected a leader without the report of some member, which was not back or was on Apache's broker. Apache's
+    # controller waits for one member, which may be that one.
     excused_offline: set = dataclasses.field(default_factory=set)  # that member runs, and has not been in the ISR since
     excused_lost: set = dataclasses.field(default_factory=set)  # the writes before that election
 
@@ -319,7 +320,9 @@ class OutageRun:
             if len(isr) > 1 and registered and not isr & registered:
                 self.failed_isrs[partition] = isr
             elif leader in registered:
-                if absent := self.failed_isrs.pop(partition, set()) - registered:
+                passed_over = self.failed_isrs.pop(partition, set()) - {leader}
+                absent = passed_over - registered
+                if absent or any(self.brokers[i].implementation != "kz" for i in passed_over):
                     self.outcome.excused_lost |= {(write, str(partition)) for write in range(self.writes)}
                 self.not_awaited[partition] = (self.not_awaited[partition] | absent) - isr
         return states
