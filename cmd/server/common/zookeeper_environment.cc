@@ -124,7 +124,7 @@ void EnvironmentReader::refresh(zk::ServerEnvironment& environment, std::string_
   if (word != "dirs" && word != "conf" && word != "lsnp") return;
 
   const auto take_result = [&](Duration wait) {
-    if (reading_.wait_for(wait) != std::future_status::ready) return;
+    if (reading_.wait_for(wait) == std::future_status::timeout) return;
     const Directories read = reading_.get();
     environment.data_dir_bytes = read.data_bytes;
     environment.log_dir_bytes = read.log_bytes;
@@ -134,8 +134,11 @@ void EnvironmentReader::refresh(zk::ServerEnvironment& environment, std::string_
   // Only the request that starts a reading waits for it. The result of a slow one is kept for later requests.
   if (reading_.valid()) take_result({});
   if (reading_.valid()) return;
+
+  // If no thread can be started, std::async defers the reading to this one instead of throwing.
+  constexpr auto kOnThreadIfPossible = std::launch::async | std::launch::deferred;
   reading_ =
-      std::async(std::launch::async, read_directories, std::ref(fs_), data_dir.snapshot_dir(), data_dir.log_dir());
+      std::async(kOnThreadIfPossible, read_directories, std::ref(fs_), data_dir.snapshot_dir(), data_dir.log_dir());
   take_result(kWaitMax);
 }
 

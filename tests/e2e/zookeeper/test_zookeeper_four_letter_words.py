@@ -1,7 +1,10 @@
 """Four-letter words and metrics in every server role. Compares their structure and values with Apache
 ZooKeeper."""
 
+import os
+import pathlib
 import re
+import resource
 import socket
 import struct
 
@@ -134,6 +137,19 @@ def normalized(text, sessions):
     text = re.sub(r"(?m)^(Latency min/avg/max|Zookeeper version|Sent|Received): .*$", r"\1: N", text)
     text = re.sub(r"(?m)^(clientPort|dataDir|dataLogDir|dataDirSize|dataLogSize)=.*$", r"\1=N", text)
     return re.sub(r"(?m)^(datadir_size|logdir_size): \d+$", r"\1: N", text)
+
+
+@pytest.mark.skipif(bool(os.environ.get("KZ_SANITIZER")), reason="sanitizers do not run under ulimit -v")
+def test_dirs_works_when_no_thread_can_be_started(kz, tmp_path):
+    server = zklib.ZkServer(kz, tmp_path).start()
+    try:
+        # This leaves no room for a thread's stack. A limit on threads would not apply to root.
+        pages = int(pathlib.Path(f"/proc/{server.process.pid}/statm").read_text().split()[0])
+        limit = pages * resource.getpagesize() + (512 << 10)
+        resource.prlimit(server.process.pid, resource.RLIMIT_AS, (limit, limit))
+        assert re.search(r"datadir_size: [1-9]", kzlib.four_letter(server.port, "dirs"))
+    finally:
+        server.kill()
 
 
 def session_ids(cons):
