@@ -19,14 +19,25 @@ struct WaitingRequest {
   const Services& services;
   RequestContext context;
   Slice body;
-  size_t weight = 0;  // in bytes
+  size_t weight = 0;     // in bytes
+  bool no_acks = false;  // a Produce request whose client waits for no response
 };
 
 // The connection reads no further request meanwhile. Call it on the reactor.
 void wait_for_memory(std::shared_ptr<WaitingRequest> request, Duration waited = {}) {
   constexpr Duration kRetryAfter = ms(20), kWarnAfter = ms(500);
   RequestContext& context = request->context;
-  if (context.session().closed()) return;
+  const log::Logger logger("kafka.server.KafkaApis");
+  if (context.session().closed()) {
+    // No budget would bound the requests of closed connections.
+    if (request->no_acks) {
+      logger.warn(
+          "Dropped batches of a Produce request with acks=0 from {}: the connection is closed, and the memory for "
+          "requests is in use",
+          context.describe_client());
+    }
+    return;
+  }
 
   if (context.reserve(request->weight)) {
     Reader body(request->body);
@@ -36,9 +47,9 @@ void wait_for_memory(std::shared_ptr<WaitingRequest> request, Duration waited = 
   }
 
   if (waited == kWarnAfter) {
-    log::Logger("kafka.server.KafkaApis")
-        .warn("Not reading from {} until memory for requests is free: its {} request needs {} bytes when it is decoded",
-              context.describe_client(), kafka::api_name(context.header().api_key), request->weight);
+    logger.warn(
+        "Not reading from {} until memory for requests is free: its {} request needs {} bytes when it is decoded",
+        context.describe_client(), kafka::api_name(context.header().api_key), request->weight);
   }
   context.reactor().after(kRetryAfter, [request, next = waited + kRetryAfter] { wait_for_memory(request, next); });
 }
@@ -54,10 +65,13 @@ Status decode_and_handle(const Services& services, RequestContext& context, Read
 
   // A request that has waited has its reservation already.
   if (context.reserved_bytes() == 0 && !context.reserve(decoding.weight)) {
+    bool no_acks = false;
+    if constexpr (std::is_same_v<Request, kafka::ProduceRequest>) no_acks = request.acks == 0;
+
     // The frame is charged to the connection, so that waiting requests do not keep others from being read.
     context.park(context.request_bytes());
     wait_for_memory(std::make_shared<WaitingRequest>(services, std::move(context), unread.slice(unread.remaining()),
-                                                     decoding.weight));
+                                                     decoding.weight, no_acks));
     return {};
   }
 

@@ -453,7 +453,13 @@ def test_a_request_waits_for_the_memory_of_its_decoded_form(broker):
     )
 
     large = broker.send(request("DescribeLogDirs", 1, Topics=[{"Topic": "t" * 30000, "Partitions": list(range(1000))}]))
+    no_acks = broker.send(request("Produce", 7, **produce_of(record(), copies=1000, acks=0, topic="t" * 30000)))
     broker.logged("until memory for requests is free: its DescribeLogDirs request needs")
+    broker.logged("until memory for requests is free: its Produce request needs")
+
+    no_acks.close()
+    broker.logged("Dropped batches of a Produce request with acks=0")
+
     assert broker.client.ask("JoinGroup", 1, **join(first))["ErrorCode"] == 0
     assert large.recv(4)
 
