@@ -1,8 +1,9 @@
 // Tests access to the election port: SASL, certificates and the migration from plaintext to TLS.
+#include <atomic>
 #include <filesystem>
 #include <fstream>
-#include <thread>
 
+#include "core/base/log.h"
 #include "tests/unit/net/zk/quorum_cnx_fixture.h"
 #include "tests/unit/net/zk/quorum_tls.h"
 
@@ -16,6 +17,29 @@ using net::test::password;
 using net::test::quorum_tls;
 using net::test::QuorumCnxFixture;
 using net::test::SocketClient;
+
+namespace {
+
+// Notices that a reload of the stores has failed, which only the log shows.
+class FailedReload {
+ public:
+  FailedReload() {
+    logged_ = false;
+    log::set_sink([](const log::Line& line) {
+      if (line.logger == "QuorumTls" && line.level == log::Level::kError) logged_ = true;
+    });
+  }
+  ~FailedReload() { log::set_sink(nullptr); }
+
+  bool happens() const {
+    return eventually([] { return logged_.load(); });
+  }
+
+ private:
+  static inline std::atomic<bool> logged_ = false;
+};
+
+}  // namespace
 
 TEST_CASE("servers authenticate in both directions, and unauthenticated servers exchange no messages") {
   QuorumCnxFixture f;
@@ -143,8 +167,9 @@ TEST_CASE("a failed reload is tried again although the files look the same") {
       std::filesystem::last_write_time(path, renewed_at);
     });
   };
+  const FailedReload failure;
   overwrite_start("xxxxx");
-  std::this_thread::sleep_for(ms(20));  // several reload intervals
+  CHECK(failure.happens());
   overwrite_start("-----");
   CHECK(f.until([&] { return own->accepting().context != first; }));
   f.on([&] { own.reset(); });
@@ -172,10 +197,11 @@ TEST_CASE("renewed certificates are used for new connections, and invalid stores
   f.start(2, {}, renewed_tls());
   f.send(2, 1, 21);
   REQUIRE(f.until([&] { return f.peers[2].has("-1"); }));
+  const FailedReload failure;
   const auto first = context();                                       // kept so that its address is not reused
   replace(options.settings.key_store.location, ca.trust().location);  // contains no private key
   replace(options.settings.trust_store.location, next.trust().location);
-  std::this_thread::sleep_for(ms(20));  // several reload intervals
+  CHECK(failure.happens());
   CHECK(context() == first);
   replace(options.settings.key_store.location, next.issue("server", net::test::kHere).location);
   REQUIRE(eventually([&] { return context() != first; }));
