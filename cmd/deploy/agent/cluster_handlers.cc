@@ -192,6 +192,7 @@ Fallible<Recovery> handle_check_recovery(AgentSession& session, const CheckBroke
     KZ_TRY(before,
            to_outcome(action, admin::parse_state_before_stop(boost::json::parse(request.before.json, ignored))));
   }
+  before.restore_leadership = request.restore_leadership;
   KZ_TRY(const auto kafka, connect_to_kafka(session));
   KZ_TRY(const auto status, to_outcome(action, kafka->run(admin::check_broker_recovery, std::move(before))));
   return Recovery{status.done(), status.remaining(), status.summary()};

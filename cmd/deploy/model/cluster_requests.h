@@ -65,14 +65,15 @@ struct Recovery {
 };
 BOOST_DESCRIBE_STRUCT(Recovery, (), (done, remaining, summary))
 
-// Checks once, and requests the preferred leader elections. See core/admin/partitions/broker_recovery.h.
+// Checks once. See core/admin/partitions/broker_recovery.h.
 struct CheckBrokerRecovery {
   static constexpr const char* kName = "check-recovery";
   using Response = Recovery;
   int32_t broker = 0;
   IsrRecord before{};
+  bool restore_leadership = false;  // request the preferred leader elections, and wait for them
 };
-BOOST_DESCRIBE_STRUCT(CheckBrokerRecovery, (), (broker, before))
+BOOST_DESCRIBE_STRUCT(CheckBrokerRecovery, (), (broker, before, restore_leadership))
 
 // Changes the dynamic settings of one running broker; nullopt deletes one. Returns when the broker reports the new
 // values.

@@ -69,7 +69,8 @@ class BrokerRoll {
     const HostFacts& found = roll_.facts.hosts.at(host);
     if (serves_without_missing_data(deployment_.host(host), found.broker.current, found)) return await_degraded(host);
     const auto poll = [&]() -> Fallible<Poll> {
-      const Fallible<Recovery> recovery = deployment_.call_kafka(CheckBrokerRecovery{id(host), before});
+      const Fallible<Recovery> recovery =
+          deployment_.call_kafka(CheckBrokerRecovery{id(host), before, started_.contains(host)});
       if (!recovery || !recovery->done) {
         KZ_TRY(const bool exited, roll_.has_exited(host));
         if (exited) return failure(roll_.name(host) + " has exited");
@@ -123,6 +124,7 @@ class BrokerRoll {
     KZ_RETURN_IF_ERROR(require_zookeeper());
 
     const int64_t started_ms = frontend_.monotonic_ms();
+    started_.insert(hosts.begin(), hosts.end());
     KZ_RETURN_IF_ERROR(roll_.run_step(hosts, StepAction::kStart));
     for (const std::string& host : hosts) {
       Fallible<void> recovered = await_recovery(host, {}, roll_.wait_options(true, ""));
@@ -245,6 +247,7 @@ class BrokerRoll {
     // If the restart brings back Apache's broker, the overrides change first. Once that broker runs, a later run could
     // no longer tell our dynamic settings from those of others.
     if (roll_.change(host).target.apache) KZ_RETURN_IF_ERROR(set_overrides(host));
+    started_.insert(host);
     KZ_RETURN_IF_ERROR(
         roll_.restart(host, [&] { return await_recovery(host, before, roll_.wait_options(false, "")); }));
 
@@ -259,6 +262,7 @@ class BrokerRoll {
   Deployment& deployment_;
   Frontend& frontend_;
   std::set<std::string> recovered_;  // the hosts whose broker this run has seen recovered
+  std::set<std::string> started_;    // those whose broker it has started or restarted; only they get leadership back
 };
 
 }  // namespace

@@ -188,7 +188,8 @@ RecoveryStatus evaluate_recovery(const ClusterSnapshot& snapshot, const StateBef
     const WaitingPartition waiting{p.partition, has_leader ? p.leader : -1};
     if (has_broker(p.isr, broker) && snapshot.is_online(p, broker)) {
       // A partition whose only in-sync replica is this broker has no leader until the controller elects it.
-      if (p.leader != broker && (p.replicas.front() == broker || !has_leader)) not_led.push_back(waiting);
+      const bool preferred = before.restore_leadership && p.replicas.front() == broker;
+      if (p.leader != broker && (preferred || !has_leader)) not_led.push_back(waiting);
     } else if (before.in_sync ? std::binary_search(before.in_sync->begin(), before.in_sync->end(), p.partition)
                               : has_leader) {
       behind.push_back(waiting);

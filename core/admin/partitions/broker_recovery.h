@@ -17,6 +17,8 @@ struct StateBeforeStop {
   // The sorted partitions whose ISR contained the broker. nullopt means unknown: the broker must then join the ISR of
   // every partition of which it is a replica and whose leader is alive.
   std::optional<std::vector<TopicPartition>> in_sync{};
+  // Whether the broker must also lead the partitions of which it is the preferred leader. Not part of the JSON form.
+  bool restore_leadership = true;
 };
 // {"broker", "in_sync": {TOPIC: [PARTITION, ...]} or null}
 void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const StateBeforeStop& state);

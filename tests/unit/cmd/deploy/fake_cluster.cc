@@ -232,6 +232,7 @@ class FakeCluster::FakeAgent final : public Agent {
 
   Fallible<Recovery> handle(const CheckBrokerRecovery& request) {
     KZ_RETURN_IF_ERROR(require_kafka());
+    if (request.restore_leadership) cluster_.elected_brokers.insert(request.broker);
     if (cluster_.leaderless_checks > 0) {
       --cluster_.leaderless_checks;
       return Recovery{true, 0, ""};

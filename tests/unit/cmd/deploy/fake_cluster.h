@@ -92,6 +92,7 @@ class FakeCluster : public Frontend {
   // The agents report and check the data directories. A server that starts on the wrong one is a violation.
   bool has_disks = false;
   std::set<int32_t> retired_brokers;
+  std::set<int32_t> elected_brokers;  // those for which preferred leader elections were requested
   bool confirms = true;
   bool kafka_responds = true;
   bool ctrl_c = false;

@@ -139,6 +139,17 @@ TEST_CASE("a second apply changes nothing") {
   CHECK(cluster.questions.empty());
 }
 
+TEST_CASE("only a broker that the run has started gets its leadership back") {
+  Installed cluster;
+  CHECK(std::exchange(cluster.elected_brokers, {}).size() == 3);
+  CHECK(cluster.apply() == "");
+  cluster.set(Role::kBroker, "message.max.bytes", "5000");
+  CHECK(cluster.apply() == "");
+  CHECK(cluster.elected_brokers.empty());
+  CHECK(cluster.restart({.hosts = {"h2"}}) == "");
+  CHECK(cluster.elected_brokers == std::set<int32_t>{2});
+}
+
 TEST_CASE("a roll takes the observers, the followers, the leader, and then the brokers with the controller last") {
   Installed cluster(4, 3);
   cluster.spec.hosts[3].zookeeper = ZooKeeperSpec{.id = 4, .observer = true, .data_dir = "/data/zookeeper"};

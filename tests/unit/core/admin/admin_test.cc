@@ -471,6 +471,7 @@ TEST_CASE_FIXTURE(AdminFixture, "a recovery check measures the lag, requests the
 
   CHECK(check().total_bytes_behind() == 700);
   brokers.cluster.topics[0].partitions[0].isr_nodes = {0, 1};
+  CHECK(run(check_broker_recovery(*admin, {.broker = 1, .restore_leadership = false})).value().done());
   CHECK(check().stage == RecoveryStage::kElection);
   broker_1_is_stale = true;
   CHECK(check().stale_brokers == std::vector<BrokerId>{1});
