@@ -158,7 +158,7 @@ Fallible<cmd::Findings> check_sandbox(const LocalServer& server, const Release& 
       if (name.ends_with(".conf")) directives += sandbox_directives(read_text(drop_ins + name).value_or(""));
     }
   }
-  // RemoveIPC= would act on the user's other processes when this unit ends.
+  // RemoveIPC= in a drop-in would act on the user's other processes when this unit ends.
   const auto output =
       run_in_unit(directives + "RemoveIPC=no\nUser=" + account->name + "\n", probe_script(server, release));
   if (!output) return unchecked(output.error());
