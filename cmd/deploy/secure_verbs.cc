@@ -36,10 +36,18 @@ std::string authority_file_path(const VerbCall& call) {
   return path.replace_filename(path.stem().string() + "-ca.pem");
 }
 
+// Whether the path has something other than an empty file or a client file of kz deploy. That includes a link, a device
+// and a file that cannot be read.
+bool is_foreign_file(const std::string& path) {
+  if (!path_exists(path)) return false;
+  const std::optional<std::string> text = read_link(path).empty() ? read_text(path) : std::nullopt;
+  return !text || (!text->empty() && !is_client_file(*text));
+}
+
 Fallible<void> update_client_trust(const VerbCall& call, const std::vector<Authority>& trusted) {
   KZ_RETURN_IF_ERROR(write_text(authority_file_path(call), trust_store_text(trusted)));
   const std::string path = client_file_path(call, kAdminUser);
-  if (const auto text = read_text(path); text && is_client_file(*text)) {
+  if (const auto text = read_text(path); text && !text->empty() && !is_foreign_file(path)) {
     KZ_RETURN_IF_ERROR(write_text(path, with_client_trust(*text, trusted), kClientFileMode));
   }
   return {};
@@ -215,7 +223,7 @@ Fallible<int> run_client_config(const VerbCall& call) {
   if (hosts_with(spec, Role::kBroker).empty()) return failure(fmt::format("the cluster {} has no broker", spec.name));
   const std::string user = call.options.maybe("user").value_or(kAdminUser);
   const std::string path = call.arguments.empty() ? client_file_path(call, user) : call.arguments.front();
-  if (const auto existing = read_text(path); existing && !existing->empty() && !is_client_file(*existing)) {
+  if (path != "-" && is_foreign_file(path)) {
     return failure(path + " exists and was not written by kz deploy", "name another file, or - for standard output");
   }
   std::string text = client_file_text(spec, {}, user, "");
@@ -246,7 +254,7 @@ Fallible<void> provide_client_access(const VerbCall& call, Deployment& deploymen
   KZ_TRY(const std::vector<Authority> trusted, trusted_authorities(deployment));
   const std::string path = client_file_path(call, kAdminUser);
   const std::optional<std::string> existing = read_text(path);
-  if (existing && !is_client_file(*existing)) {
+  if (is_foreign_file(path)) {
     if (created) call.frontend.print(path + " exists. Write a client file with `kz deploy client-config FILE`.");
   } else if (!existing || created || !client_file_trusts(*existing, trusted)) {
     KZ_TRY(const std::string password, read_admin_password(deployment));

@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 #include <sys/stat.h>
 #include <toml++/toml.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cstdlib>
@@ -557,8 +558,13 @@ Fallible<void> replace_spec_text(const std::string& path, const std::string& tex
   std::error_code error;
   const std::string target = std::filesystem::weakly_canonical(std::filesystem::absolute(path, error), error).string();
   struct stat status{};
-  const mode_t permissions = ::stat(path.c_str(), &status) == 0 ? status.st_mode & 0777 : 0644;
+  const bool existed = ::stat(path.c_str(), &status) == 0;
+  mode_t permissions = existed ? status.st_mode & 0777 : 0644;
   KZ_RETURN_IF_ERROR(with_context(storage::posix_fs().write_private(target, text), "cannot write " + path));
+
+  // The file may contain passwords, so the permissions of its group must not pass to another group.
+  if (existed && ::chown(target.c_str(), ::geteuid() == 0 ? status.st_uid : ::geteuid(), status.st_gid) != 0)
+    permissions &= ~mode_t{S_IRWXG};
   (void)::chmod(target.c_str(), permissions);  // otherwise only the owner can read it
   return {};
 }

@@ -85,6 +85,10 @@ std::vector<std::string> list_directory(const std::string& path) {
 }
 
 Fallible<AtomicFile> AtomicFile::create(const std::string& path, FileMode mode) {
+  // The rename would replace a device, or a link such as /dev/stdout, instead of writing to it.
+  if (struct stat info{}; ::lstat(path.c_str(), &info) == 0 && !S_ISREG(info.st_mode))
+    return failure(fmt::format("cannot write {}: it is not a regular file", path), "move it away");
+
   const std::string temporary = temporary_path_of(path);
   ::unlink(temporary.c_str());
   FileDescriptor fd(::open(temporary.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));

@@ -71,6 +71,21 @@ def test_init_never_overwrites_and_render_needs_no_host(kz, tmp_path):
     assert rendered.stat().st_mode & 0o077 == 0
 
 
+def test_links_and_pipes_are_not_replaced(kz, tmp_path):
+    kzlib.run(kz, "deploy", "init", "host", cwd=tmp_path, check=0)
+    (tmp_path / "stdout").symlink_to("/proc/self/fd/1")
+    os.mkfifo(tmp_path / "pipe")
+    for name in "stdout", "pipe":
+        assert "- for standard output" in kzlib.run(kz, "deploy", "client-config", name, cwd=tmp_path, check=1).stderr
+    assert "bootstrap.servers" in kzlib.run(kz, "deploy", "client-config", "-", cwd=tmp_path, check=0).stdout
+
+    rendered = tmp_path / kzlib.run(kz, "deploy", "render", "out", cwd=tmp_path, check=0).stdout.split()[0]
+    rendered.unlink()
+    rendered.symlink_to("/dev/null")
+    assert "not a regular file" in kzlib.run(kz, "deploy", "render", "out", cwd=tmp_path, check=1).stderr
+    assert rendered.is_symlink() and (tmp_path / "stdout").is_symlink() and (tmp_path / "pipe").is_fifo()
+
+
 def test_busy_port_stops_apply_before_anything_is_installed(kz, tmp_path):
     bare = PseudoCluster(kz, tmp_path, 1)
     port = int(re.search(r"(?m)^port = (\d+)", bare.file.read_text())[1])
