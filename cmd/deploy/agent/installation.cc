@@ -11,6 +11,7 @@
 #include "cmd/deploy/agent/release_store.h"
 #include "cmd/deploy/agent/step.h"
 #include "cmd/deploy/agent/systemd.h"
+#include "cmd/deploy/model/apache_requests.h"
 #include "cmd/deploy/model/binary_requests.h"
 #include "cmd/deploy/model/layout.h"
 #include "cmd/deploy/planning/topology.h"
@@ -273,6 +274,12 @@ Fallible<bool> uninstall_server(const LocalServer& server, const Uninstall& requ
   if (request.delete_data) KZ_RETURN_IF_ERROR(delete_data_of(server, cluster_id, changes));
   const std::string directory = role_dir(host, server.role);
   if (request.delete_data) KZ_RETURN_IF_ERROR(changes.add(remove_path(apache_copies_dir(host, server.role))));
+  if (request.delete_data && server.role == Role::kZooKeeper) {
+    // The copies of ZooKeeper's data have the users' credentials. An interrupted run may have left the last two.
+    const std::string backup = zookeeper_backup_dir(host);
+    for (const std::string& copy : {backup, backup + ".new", host.install_dir + "/zookeeper-copy.tmp"})
+      KZ_RETURN_IF_ERROR(changes.add(remove_path(copy)));
+  }
   KZ_RETURN_IF_ERROR(remove_matching_entries(directory + "/logs", is_log_name, changes));
   KZ_RETURN_IF_ERROR(remove_named_entries(directory,
                                           {"current", "previous", "selection.json", "started.json", "step.json",

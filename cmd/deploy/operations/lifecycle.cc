@@ -14,6 +14,7 @@
 #include "cmd/deploy/operations/ensemble.h"
 #include "cmd/deploy/operations/steps.h"
 #include "cmd/deploy/operations/survey.h"
+#include "cmd/deploy/planning/apache_config.h"
 #include "cmd/deploy/planning/identity.h"
 #include "cmd/deploy/planning/topology.h"
 #include "core/base/result.h"
@@ -425,9 +426,16 @@ Fallible<void> destroy_cluster(Deployment& deployment, const std::string& lock_o
 
   std::string preview;
   for (const ServerName& server : selection.servers(spec)) {
-    preview +=
-        fmt::format("{}: stop and uninstall; {} {}\n", server_text(spec, server), delete_data ? "DELETE" : "keep",
-                    fmt::join(data_dirs(deployment.host(server.host), server.role), ", "));
+    const std::vector<std::string> listed = data_dirs(deployment.host(server.host), server.role);
+    preview += fmt::format("{}: stop and uninstall; {} {}\n", server_text(spec, server),
+                           delete_data ? "DELETE" : "keep", fmt::join(listed, ", "));
+
+    // An adopted server may have directories that only Apache's file names, such as a dataLogDir.
+    const std::optional<Release>& installed = server_facts(facts, server)->current;
+    for (const std::string& dir : installed ? release_data_dirs(*installed) : std::vector<std::string>()) {
+      if (std::ranges::count(listed, absolute_from(installed->directory, dir)) == 0)
+        preview += fmt::format("  keep {}, which is not in the file\n", dir);
+    }
   }
   for (const std::string& host : dead)
     preview += host + " is left out, so its servers stay installed and keep their data\n";

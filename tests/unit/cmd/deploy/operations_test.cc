@@ -653,6 +653,15 @@ TEST_CASE("destroy asks for the name, and deletes data only on request") {
   CHECK(cluster.take_events("delete").size() == 6);
 }
 
+TEST_CASE("destroy names the data that stays because the file does not list it") {
+  Installed cluster;
+  cluster.spec.hosts[0].zookeeper->apache = ApacheInstall{};
+  FakeServer& server = cluster.server("h1", Role::kZooKeeper);
+  server.staged.at(server.current).files.at("zoo.cfg") += "dataLogDir=/data/txn\n";
+  CHECK(cluster.destroy(true) == "");
+  CHECK(cluster.output.contains("DELETE /data/zookeeper\n  keep /data/txn, which is not in the file\n"));
+}
+
 TEST_CASE("destroy rejects a server of Apache") {
   Installed cluster;
   cluster.spec.hosts[0].broker->apache = ApacheInstall{};
