@@ -1,7 +1,8 @@
 # Shortcuts for the CMake presets and the test suites. `make help` lists the first ones to know, and `make help-all` all.
 PREFIX ?= /usr/local
-KAFKA_HOME ?= $(PREFIX)/kafka
-ZOOKEEPER_HOME ?= $(PREFIX)/zookeeper
+# Only the command line sets the homes, because profiles export these variables for Apache's installations.
+KAFKA_HOME = $(PREFIX)/kafka
+ZOOKEEPER_HOME = $(PREFIX)/zookeeper
 # Only the command line sets ARCH, because many environments define it for other purposes.
 ARCH =
 CROSS = $(if $(filter aarch64,$(shell uname -m)),,$(filter arm64,$(ARCH)))

@@ -7,6 +7,11 @@
 set -eu
 umask 022 # the installation is for all users, and sudo keeps a stricter umask of its caller
 kz=$1 dest=$2 prefix=$3 kafka=$4 zookeeper=$5
+if [ -z "$kafka" ] || [ -z "$zookeeper" ]; then
+  echo "KAFKA_HOME or ZOOKEEPER_HOME is empty. Name a directory, or leave the variable out." >&2
+  exit 2
+fi
+
 here=$(dirname "$0")/..
 man=$dest$prefix/share/man/man1
 bash=$dest$prefix/share/bash-completion/completions
@@ -65,20 +70,17 @@ install -m 644 "$here/completions/kz.bash" "$bash/kz"
 install -D -m 644 "$here/completions/_kz" "$zsh/_kz"
 install -m 644 "$here/completions/kz.fish" "$fish/kz.fish"
 
-# Users copy a home to other hosts by itself, so each one contains the binary (a hard link if possible).
-for home in "$kafka" "$zookeeper"; do
-  mkdir -p "$dest$home/bin"
-  program=$dest$home/bin/kz
-  [ "$program" -ef "$dest$prefix/bin/kz" ] || ln -f "$dest$prefix/bin/kz" "$program" 2> /dev/null || install -m 755 "$kz" "$program"
-done
+# Users copy a home to other hosts by itself, so each one contains the binary. It is a copy: with a hard link, `chown -R` of
+# a home would give the service's user the binary that root runs.
+for home in "$kafka" "$zookeeper"; do install -D -m 755 "$kz" "$dest$home/bin/kz"; done
 
 mapfile -t names < "$here/packaging/script-names.txt"
 kafka_names=() zookeeper_names=()
 for name in "${names[@]}"; do
   case $name in zk*) zookeeper_names+=("$name") ;; *) kafka_names+=("$name") ;; esac
-  # bash and fish look for completions by the name that was typed.
-  ln -sf kz "$bash/$name"
-  ln -sf kz.fish "$fish/$name.fish"
+  # bash and fish look for completions by the name that was typed. Those of another package stay.
+  [ -e "$bash/$name" ] || ln -sf kz "$bash/$name"
+  [ -e "$fish/$name.fish" ] || ln -sf kz.fish "$fish/$name.fish"
 done
 "$scripts" "$dest$kafka/bin" "${kafka_names[@]}"
 "$scripts" "$dest$zookeeper/bin" "${zookeeper_names[@]}"

@@ -7,7 +7,7 @@ import shutil
 import pytest
 
 import kzlib
-from kzlib.system import hosts, namespaces
+from kzlib.system import homes, hosts, namespaces
 
 
 @pytest.fixture(scope="module")
@@ -22,7 +22,7 @@ def test_each_home_directory_is_self_contained(home, tmp_path):
     """Deployment scripts copy or move a single home directory, also to other hosts (see
     scenarios/d-cluster-scripts)."""
     for name, script in (("kafka", "kafka-topics.sh"), ("zookeeper", "zkServer.sh")):
-        assert (home / name / "bin/kz").samefile(home / "bin/kz")
+        assert (home / name / "bin/kz").stat().st_nlink == 1  # `chown -R` of a home must not reach PREFIX/bin/kz
         shutil.copytree(home / name, tmp_path / name, symlinks=True)
         kzlib.run(tmp_path / name / "bin" / script, "--version" if name == "kafka" else "print-cmd", check=0)
 
@@ -32,6 +32,23 @@ def test_other_users_can_use_an_installation_despite_a_strict_umask(kz, tmp_path
     install = [kzlib.REPO / "scripts/install.sh", kz, "", prefix, prefix / "kafka", prefix / "zookeeper"]
     kzlib.run("sh", "-c", 'umask 077; exec "$@"', "sh", *install, check=0)
     assert [path for path in prefix.rglob("*") if not path.stat().st_mode & 0o004] == []
+
+
+def test_only_the_command_line_names_the_homes(tmp_path):
+    make = ["make", "-C", kzlib.REPO, "-o", "build", "install", f"DESTDIR={tmp_path}"]
+    exported = ["env", "KAFKA_HOME=/apache", "ZOOKEEPER_HOME=/apache"]
+    assert '"/p/kafka" "/p/zookeeper"' in kzlib.run(*exported, *make, "-n", "PREFIX=/p", check=0).stdout
+    assert "is empty" in kzlib.run(*make, "KAFKA_HOME=", check=2).stderr
+    assert not list(tmp_path.iterdir())
+
+
+def test_completions_of_another_package_stay(tmp_path):
+    other = tmp_path / "share/bash-completion/completions/kafka-topics.sh"
+    other.parent.mkdir(parents=True)
+    other.write_text("another package's")
+    for binary in "/bin/true", "--remove":
+        homes.install(binary, tmp_path)
+        assert other.read_text() == "another package's"
 
 
 def test_homes_are_complete(home):
