@@ -50,7 +50,7 @@ def test_upgrade_killed_at_each_step_restarts_each_server_once(cluster, newer_bi
     assert count(killed_at, "kRestart") == 6
     assert cluster.binaries() == {sha256(newer_binary)}
     assert sorted(cluster.rolling_restarts()) == sorted(SERVERS)
-    cluster.assert_recovered()
+    cluster.assert_recovered(after_kill=True)
 
 
 def test_rollback_killed_at_each_step_restarts_each_server_once(cluster, binary):
@@ -160,7 +160,7 @@ def test_full_data_disk_stops_the_roll_before_a_healthy_broker(cluster):
         assert {server: pid for server, pid in pids.items() if server[0] != "kafka3"}.items() <= cluster.pids().items()
         cluster.load.await_progress()
     cluster.deploy("restart", "--host", "kafka3", "--yes")
-    cluster.assert_recovered()
+    cluster.assert_recovered(after_kill=True)
 
 
 def test_roll_does_not_stop_a_broker_while_another_one_is_down(cluster):
