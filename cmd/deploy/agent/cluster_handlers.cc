@@ -239,7 +239,7 @@ Fallible<Done> handle_set_overrides(AgentSession& session, const SetOverrides& r
   }
 }
 
-Fallible<Done> handle_retire_broker(AgentSession& session, const RetireBroker& request) {
+Fallible<std::unique_ptr<cmd::Znodes>> open_znodes(const AgentSession& session) {
   constexpr int32_t kConnectMs = 10'000;
   cmd::ZkProperties tls;
   if (session.cluster.secure) {
@@ -247,11 +247,24 @@ Fallible<Done> handle_retire_broker(AgentSession& session, const RetireBroker& r
            {"zookeeper.ssl.keyStore.location", key_store_path(session.host)},
            {"zookeeper.ssl.trustStore.location", trust_store_path(session.host)}};
   }
-  const auto znodes =
-      cmd::Znodes::open(zookeeper_connect(session.cluster), std::move(tls), false, kConnectMs, kConnectMs);
+  auto znodes = cmd::Znodes::open(zookeeper_connect(session.cluster), std::move(tls), false, kConnectMs, kConnectMs);
   if (!znodes) return failure("cannot connect to ZooKeeper: " + znodes.error().message, "", Errc::kUnavailable);
+  return std::move(*znodes);
+}
+
+Fallible<Settings> handle_read_stored_overrides(AgentSession& session, const ReadStoredOverrides& request) {
+  KZ_TRY(const auto znodes, open_znodes(session));
+  const auto stored = znodes->config("brokers", std::to_string(request.broker));
+  if (!stored) return failure(stored.error().message);
+  Settings settings(stored->begin(), stored->end());
+  std::erase_if(settings, [](const auto& entry) { return !can_change_live(entry.first, entry.second, entry.second); });
+  return settings;
+}
+
+Fallible<Done> handle_retire_broker(AgentSession& session, const RetireBroker& request) {
+  KZ_TRY(const auto znodes, open_znodes(session));
   const std::string path = zkpath::retired_broker(request.broker);
-  const zk::KeeperCode code = request.retired ? (*znodes)->set_or_create(path, "") : (*znodes)->remove(path);
+  const zk::KeeperCode code = request.retired ? znodes->set_or_create(path, "") : znodes->remove(path);
   if (code == zk::KeeperCode::kOk || (!request.retired && code == zk::KeeperCode::kNoNode)) return Done{true};
   return failure(cmd::keeper_error(code, path).message);
 }
@@ -310,6 +323,7 @@ void add_cluster_handlers(Handlers& handlers) {
   handlers.add<RecordIsr>(Access::kRead, handle_record_isr);
   handlers.add<CheckBrokerRecovery>(Access::kChange, handle_check_recovery);
   handlers.add<SetOverrides>(Access::kChange, handle_set_overrides);
+  handlers.add<ReadStoredOverrides>(Access::kRead, handle_read_stored_overrides);
   handlers.add<RetireBroker>(Access::kChange, handle_retire_broker);
   handlers.add<ListConsumerProtocolGroups>(Access::kRead, handle_list_groups);
   handlers.add<RunCanary>(Access::kChange, handle_canary);

@@ -85,6 +85,15 @@ struct SetOverrides {
 };
 BOOST_DESCRIBE_STRUCT(SetOverrides, (), (broker, changes))
 
+// Reads the dynamic settings of a broker id from ZooKeeper, so no broker has to run. Returns only those of the kind
+// that a live change sets, which are never secret.
+struct ReadStoredOverrides {
+  static constexpr const char* kName = "read-stored-overrides";
+  using Response = Settings;
+  int32_t broker = 0;
+};
+BOOST_DESCRIBE_STRUCT(ReadStoredOverrides, (), (broker))
+
 // Keeps kz's brokers with this id from registering, or allows it again. See zkpath::retired_broker().
 struct RetireBroker {
   static constexpr const char* kName = "retire-broker";

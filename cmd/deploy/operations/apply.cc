@@ -15,7 +15,9 @@
 #include "cmd/deploy/operations/steps.h"
 #include "cmd/deploy/operations/survey.h"
 #include "cmd/deploy/planning/identity.h"
+#include "cmd/deploy/planning/live_settings.h"
 #include "cmd/deploy/planning/preflight.h"
+#include "cmd/deploy/planning/render.h"
 #include "cmd/deploy/planning/secure_settings.h"
 #include "cmd/deploy/planning/topology.h"
 #include "core/base/result.h"
@@ -140,6 +142,34 @@ Fallible<void> allow_retired_ids(const Deployment& deployment, const ClusterFact
   return {};
 }
 
+// ZooKeeper keeps the dynamic settings of a broker id after its broker is gone, and a new broker would use them instead
+// of its file. Nothing shows who has set them, and deleting one may also shorten a retention, so the operator decides.
+// A failed read is only a warning, because ZooKeeper may require a login that only the brokers have.
+cmd::Findings inherited_setting_findings(const Deployment& deployment, const Plan& plan) {
+  cmd::Findings findings;
+  for (const ServerChange& change : plan.changes) {
+    if (change.server.role != Role::kBroker || change.kind != ChangeKind::kInstall) continue;
+    const HostSpec& host = deployment.host(change.server.host);
+    const Fallible<Settings> stored = deployment.call_kafka(ReadStoredOverrides{host.broker->id});
+    if (!stored) {
+      findings.push_back({cmd::Level::kWarning, server_label(host.name, Role::kBroker),
+                          "could not check the dynamic settings of its id: " + stored.error().what(),
+                          stored.error().remedy});
+      break;
+    }
+    report_inherited_settings(deployment.spec(), host, *stored, release_settings(change.target), findings);
+  }
+  return findings;
+}
+
+// If ZooKeeper is not serving yet, apply_cluster() checks the inherited settings only after it has started it.
+Fallible<Plan> complete_plan(Deployment& deployment, const ClusterFacts& facts, bool overwrite_edits) {
+  KZ_TRY(Plan plan, wanted_plan(deployment.spec(), facts, overwrite_edits));
+  KZ_RETURN_IF_ERROR(add_certificate_plan(deployment, plan));
+  if (zookeeper_leader(facts.zookeeper)) append_findings(plan.findings, inherited_setting_findings(deployment, plan));
+  return plan;
+}
+
 // Uninstalls the hosts that were removed from the cluster while they were down, and are in the file again. Each ends up
 // as if `remove` had reached it, so that it can join as a new host.
 Fallible<void> uninstall_returned_hosts(Deployment& deployment, const ApplyOptions& options, ClusterFacts& facts) {
@@ -213,8 +243,7 @@ Fallible<cmd::Findings> check_cluster(Deployment& deployment) {
   }
 
   if (!deployment.unreachable().empty()) return findings;
-  KZ_TRY(Plan plan, wanted_plan(deployment.spec(), facts, false));
-  KZ_RETURN_IF_ERROR(add_certificate_plan(deployment, plan));
+  KZ_TRY(Plan plan, complete_plan(deployment, facts, false));
   append_findings(findings, std::move(plan.findings));
   KZ_TRY(cmd::Findings blocked, sandbox_findings(deployment, plan));
   append_findings(findings, std::move(blocked));
@@ -224,8 +253,7 @@ Fallible<cmd::Findings> check_cluster(Deployment& deployment) {
 Fallible<Plan> plan_cluster(Deployment& deployment, bool overwrite_edits) {
   KZ_TRY(const ClusterFacts facts, gather_facts_and_binaries(deployment));
   if (!may_leave_out_hosts(deployment, facts)) KZ_RETURN_IF_ERROR(deployment.require_all_hosts());
-  KZ_TRY(Plan plan, wanted_plan(deployment.spec(), facts, overwrite_edits));
-  KZ_RETURN_IF_ERROR(add_certificate_plan(deployment, plan));
+  KZ_TRY(Plan plan, complete_plan(deployment, facts, overwrite_edits));
   append_findings(plan.findings, older_file_findings(deployment.spec(), facts, plan, cmd::Level::kWarning));
   append_findings(plan.findings, security_loss_findings(deployment.spec(), facts, plan, cmd::Level::kWarning));
   append_findings(plan.findings, check_spec(deployment.spec()));
@@ -257,8 +285,7 @@ Fallible<ApplyResult> apply_cluster(Deployment& deployment, const ApplyOptions& 
   if (!may_leave_out_hosts(deployment, facts)) KZ_RETURN_IF_ERROR(deployment.require_all_hosts());
   KZ_RETURN_IF_ERROR(uninstall_returned_hosts(deployment, options, facts));
   KZ_RETURN_IF_ERROR(select_binaries(deployment, facts));
-  KZ_TRY(Plan plan, wanted_plan(spec, facts, options.overwrite_edits));
-  KZ_RETURN_IF_ERROR(add_certificate_plan(deployment, plan));
+  KZ_TRY(Plan plan, complete_plan(deployment, facts, options.overwrite_edits));
   // `kz deploy replace` sets only_host, to install the new host before any other server changes.
   const auto is_other = [&](const std::string& host) { return options.only_host.value_or(host) != host; };
   std::erase_if(plan.changes, [&](const ServerChange& change) { return is_other(change.server.host); });
@@ -293,12 +320,15 @@ Fallible<ApplyResult> apply_cluster(Deployment& deployment, const ApplyOptions& 
   // Run the plan. Certificates are issued after staging, which creates the user and directories of a new host. A change
   // of the ensemble takes several runs, and only the first has certificates to issue.
   CertificatePlan certificates = plan.certificates;
+  const bool zookeeper_served = zookeeper_leader(facts.zookeeper).has_value();  // see complete_plan()
   ApplyOptions steps = options;
   steps.run.after_staging = [&] { return run_certificate_plan(deployment, std::exchange(certificates, {}), nullptr); };
   // The ban on a removed broker's id is stored in ZooKeeper. It is lifted once ZooKeeper is ready, before the new
   // brokers start.
-  steps.run.after_role = [&](Role role) {
-    return role == Role::kZooKeeper ? allow_retired_ids(deployment, facts, new_brokers) : Fallible<void>();
+  steps.run.after_role = [&](Role role) -> Fallible<void> {
+    if (role != Role::kZooKeeper) return {};
+    if (!zookeeper_served) KZ_RETURN_IF_ERROR(reject_problems(frontend, inherited_setting_findings(deployment, plan)));
+    return allow_retired_ids(deployment, facts, new_brokers);
   };
   KZ_RETURN_IF_ERROR(change_members_in_steps(deployment, steps, facts, plan));
   KZ_RETURN_IF_ERROR(run_plan(deployment, facts, plan, steps.run));

@@ -232,6 +232,14 @@ class HostRemoval {
   Fallible<void> remove_broker() {
     KZ_RETURN_IF_ERROR(drain());
     KZ_RETURN_IF_ERROR(check_interrupt(frontend_));
+
+    // The dynamic settings of live changes would outlive the broker. It has no replicas that their deletion affects.
+    if (is_installed(Role::kBroker)) {
+      const SetOverrides deletion{host_.broker->id,
+                                  overrides_ended_by_restart(deployment_.spec(), facts_, {host_.name, Role::kBroker})};
+      if (!deletion.changes.empty()) KZ_RETURN_IF_ERROR(deployment_.call_kafka(deletion));
+    }
+
     if (is_installed(Role::kBroker))
       KZ_RETURN_IF_ERROR(stop_unchecked(deployment_, {host_.name}, Role::kBroker, options_.run));
     if (!reachable_) KZ_RETURN_IF_ERROR(retire_broker());

@@ -1,14 +1,18 @@
 #include "cmd/deploy/planning/live_settings.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
+#include <ranges>
 
 #include "cmd/deploy/planning/render.h"
+#include "cmd/deploy/planning/secure_settings.h"
 #include "cmd/deploy/planning/topology.h"
 #include "core/config/config_table.h"
 #include "core/config/variables.h"
 #include "core/text/escape.h"
+#include "core/text/join.h"
 #include "core/text/text.h"
 
 namespace kz::deploy {
@@ -101,13 +105,17 @@ void report_hidden_settings(const std::string& where, const BrokerState& state, 
                                key, *shared, value),
                    "put the new value into cluster.toml, or run `kz deploy restart --role broker`"});
   }
+
+  Settings unlisted = dynamic.foreign;
   for (const auto& [key, value] : wanted) {
+    unlisted.erase(key);
     if (config::password_key(key)) continue;  // a broker does not report the values of passwords
     for (const std::string& other : overriding_keys(key)) {
       if (dynamic.own.contains(other)) break;
       const auto hiding = setting_value(dynamic.foreign, other);
       if (!hiding) continue;
       if (other == key ? !same_setting_value(key, hiding, value) : !wanted.contains(other)) {
+        unlisted.erase(other);
         const bool of_broker = state.broker_overrides.contains(other);
         out.push_back(
             {cmd::Level::kWarning, where,
@@ -121,6 +129,46 @@ void report_hidden_settings(const std::string& where, const BrokerState& state, 
       break;
     }
   }
+
+  // Replication throttles come and go with reassignments, and no file can have them. Values may be secret.
+  std::erase_if(unlisted, [](const auto& entry) { return entry.first.contains(".throttled."); });
+  if (unlisted.empty()) return;
+  out.push_back({cmd::Level::kNote, where,
+                 fmt::format("it also uses dynamic settings that are not in cluster.toml: {}",
+                             fmt::join(std::views::keys(unlisted), ", ")),
+                 fmt::format("`kz configs --bootstrap-server {} --describe --all --broker {}` shows their values",
+                             shell_quote_for_display(state.address), state.id)});
+}
+
+void report_inherited_settings(const ClusterSpec& spec, const HostSpec& host, const Settings& stored,
+                               const Settings& wanted, cmd::Findings& out) {
+  std::vector<std::string> keys, assignments;
+  for (const auto& [key, value] : stored) {
+    // The keys come from a host, and end up in a command.
+    if (!can_change_live(key, value, value) || same_setting_value(key, setting_value(wanted, key), value)) continue;
+    keys.push_back(key);
+    assignments.push_back(key + "=" + value);
+  }
+  if (keys.empty()) return;
+
+  // The command runs on a ZooKeeper host, which has the network access and the certificate that it needs.
+  const std::vector<const HostSpec*> servers = hosts_with(spec, Role::kZooKeeper);
+  const HostSpec& runner = servers.empty() ? host : *servers.front();
+  std::string command = fmt::format(
+      "kz configs --zookeeper {} --alter --entity-type brokers --entity-name {} --delete-config {}",
+      shell_quote_for_display(zookeeper_connect(spec)), host.broker->id, shell_quote_for_display(join(keys, ",")));
+  if (spec.secure) {
+    command = fmt::format(
+        "KAFKA_OPTS=\"-Dzookeeper.client.secure=true -Dzookeeper.ssl.keyStore.location={} "
+        "-Dzookeeper.ssl.trustStore.location={}\" {}",
+        key_store_path(runner), trust_store_path(runner), command);
+  }
+  out.push_back({cmd::Level::kProblem, server_label(host.name, Role::kBroker),
+                 fmt::format("ZooKeeper has dynamic settings of an earlier broker {}, which would override "
+                             "cluster.toml: {}",
+                             host.broker->id, join(assignments, ", ")),
+                 fmt::format("put these values into cluster.toml, or delete them with `kz deploy exec --host {} -- {}`",
+                             runner.name, shell_quote_for_display(command))});
 }
 
 }  // namespace kz::deploy

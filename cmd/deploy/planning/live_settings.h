@@ -30,8 +30,12 @@ struct DynamicSettings {
 DynamicSettings dynamic_settings(const ServerFacts& server, const BrokerState* state, const Settings& wanted);
 
 // Appends a warning for each wanted setting that a foreign one hides, and for each setting of all brokers that an own
-// one hides.
+// one hides. One note lists the other foreign settings that the file does not have.
 void report_hidden_settings(const std::string& where, const BrokerState& state, const DynamicSettings& dynamic,
                             const Settings& wanted, cmd::Findings& out);
+
+// Appends a problem if the dynamic settings that ZooKeeper has for the id of a new broker differ from the wanted ones.
+void report_inherited_settings(const ClusterSpec& spec, const HostSpec& host, const Settings& stored,
+                               const Settings& wanted, cmd::Findings& out);
 
 }  // namespace kz::deploy

@@ -4,6 +4,7 @@ import contextlib
 import json
 import os
 import re
+import shlex
 import shutil
 import subprocess
 
@@ -194,6 +195,19 @@ def test_destroy_keeps_the_keys_and_the_cluster_comes_back_secure(secure):
             assert "--accept-insecure" in secure.deploy("apply", "--yes", check=1).stdout
     secure.deploy("apply")
     secure.tool("topics", "--list", "--command-config", client)
+
+
+def test_a_reinstalled_broker_does_not_inherit_a_live_change(secure):
+    secure.set("kafka", "log.retention.ms", 3600000)
+    secure.deploy("apply", "--yes")
+    secure.deploy("destroy", "--yes")
+    secure.set("kafka", "log.retention.ms", -1)
+    rejected = output(secure.deploy("apply", "--yes", check=1))
+    commands = re.findall(r"delete them with `kz deploy (.*)`", rejected)
+    assert len(commands) == 2 and "log.retention.ms=3600000" in rejected
+    for command in commands:
+        secure.deploy(*shlex.split(command))
+    assert "dynamic setting" not in output(secure.deploy("apply", "--yes")) + output(secure.deploy("plan"))
 
 
 def test_the_directories_of_a_stopped_cluster_are_a_complete_backup(secure):

@@ -46,8 +46,9 @@ class FakeCluster::FakeAgent final : public Agent {
     cluster_.advance();
     return dispatch<LockHost, GatherFacts, Listen, Connect, PrepareHost, StageRelease, BeginStep, AwaitStep, ReadLog,
                     Uninstall, QueryZooKeeper, QueryKafka, CheckBrokerStop, RecordIsr, CheckBrokerRecovery,
-                    SetOverrides, RunCanary, PlanDrain, BeginDrain, AwaitDrain, ReadRestartMark, WriteRestartMark,
-                    ListConsumerProtocolGroups, WriteRecord, RetireBroker, CheckSandbox, ClaimData>(name, body);
+                    SetOverrides, ReadStoredOverrides, RunCanary, PlanDrain, BeginDrain, AwaitDrain, ReadRestartMark,
+                    WriteRestartMark, ListConsumerProtocolGroups, WriteRecord, RetireBroker, CheckSandbox, ClaimData>(
+        name, body);
   }
 
   Fallible<Done> install_binary(const std::string&, const std::string&) override {
@@ -193,7 +194,7 @@ class FakeCluster::FakeAgent final : public Agent {
   Fallible<Done> handle(const Uninstall& request) {
     FakeServer& server = host_.servers.at(request.role);
     if (server.started) return failure(name_ + ": the server is running");
-    server = {.replica_count = server.replica_count};
+    server = {.overrides = server.overrides, .replica_count = server.replica_count};
     const auto is_installed = [](const auto& entry) { return !entry.second.staged.empty(); };
     if (request.leaves_cluster && std::ranges::none_of(host_.servers, is_installed)) {
       host_.record = {};
@@ -242,6 +243,7 @@ class FakeCluster::FakeAgent final : public Agent {
     return Recovery{left_ms == 0 && !offline, left_ms, "orders-0 waits for broker " + std::to_string(request.broker)};
   }
 
+  Settings handle(const ReadStoredOverrides& request) { return broker(request.broker).overrides; }
   Done handle(const SetOverrides& request) {
     for (const auto& [key, value] : request.changes) {
       broker(request.broker).overrides.erase(key);

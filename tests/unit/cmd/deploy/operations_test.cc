@@ -587,6 +587,44 @@ TEST_CASE("a restart deletes the dynamic settings of earlier live changes") {
   CHECK(cluster.matches_spec());
 }
 
+TEST_CASE("remove deletes the dynamic settings of live changes, and no others") {
+  Installed cluster(4, 3);
+  cluster.set(Role::kBroker, "log.retention.ms", "5");
+  REQUIRE(cluster.apply() == "");
+  cluster.server("h4", Role::kBroker).overrides["message.max.bytes"] = "7";
+  CHECK(cluster.remove("h4") == "");
+  CHECK(cluster.server("h4", Role::kBroker).overrides == Settings{{"message.max.bytes", "7"}});
+}
+
+TEST_CASE("a new broker does not start with the dynamic settings of an earlier one") {
+  Installed cluster;
+  cluster.set(Role::kBroker, "log.retention.ms", "5");
+  REQUIRE(cluster.apply() == "");
+  SUBCASE("while ZooKeeper runs, nothing changes") {
+    cluster.grow(4, 3);
+    cluster.hosts["h4"].servers.at(Role::kBroker).overrides["log.retention.ms"] = "5";
+    cluster.take_events();
+    CHECK(has_problem(plan_cluster(*cluster.connect(cluster.spec), false).value().findings));
+    CHECK(cluster.apply().contains("earlier broker 4, which would override cluster.toml: log.retention.ms=5"));
+    CHECK(cluster.events() == "");
+  }
+  SUBCASE("after destroy, only ZooKeeper starts") {
+    REQUIRE(cluster.destroy(false) == "");
+    cluster.set(Role::kBroker, "log.retention.ms", "6");
+    cluster.take_events();
+    CHECK(cluster.apply().contains("earlier broker 1,"));
+    CHECK(!cluster.events("start").contains("broker"));
+  }
+
+  // The advice: with the same value in the file, the setting is kz's own again.
+  for (const char* value : {"5", "6"}) {
+    cluster.set(Role::kBroker, "log.retention.ms", value);
+    CHECK(cluster.apply() == "");
+  }
+  for (auto& [name, host] : cluster.hosts)
+    CHECK(host.servers.at(Role::kBroker).overrides.at("log.retention.ms") == "6");
+}
+
 TEST_CASE("status reports drift, an unfinished run and a host that is down") {
   Installed cluster;
   cluster.set(Role::kBroker, kStaticKey, "1");

@@ -218,6 +218,15 @@ TEST_CASE("someone else's dynamic setting is named and left alone") {
         "a broker: change live\n  message.max.bytes: 100 -> 200\nPlan: 1 to change live.\n");
 }
 
+TEST_CASE("the plan names the dynamic settings that the file does not have") {
+  ModelCluster cluster(three_hosts());
+  cluster.broker("a").broker_overrides = {{"message.max.bytes", "7"}};
+  cluster.broker("a").cluster_overrides = {{"log.retention.ms", "8"}};
+  CHECK_CONTAINS_TEXT(finding_lines(cluster.plan().findings),
+                      "note a broker: it also uses dynamic settings that are not in cluster.toml: log.retention.ms, "
+                      "message.max.bytes;");
+}
+
 TEST_CASE("a live setting that the broker reports in another spelling still follows the file") {
   const std::string key = "log.cleanup.policy";
   ModelCluster cluster(three_hosts());
