@@ -3,9 +3,13 @@
 #include <fmt/format.h>
 
 #include "cmd/deploy/agent/apache_access.h"
+#include "cmd/deploy/agent/apache_service.h"
 #include "cmd/deploy/agent/certificates.h"
 #include "cmd/deploy/agent/kerberos_helper.h"
+#include "cmd/deploy/agent/release_store.h"
+#include "cmd/deploy/planning/apache_config.h"
 #include "cmd/deploy/planning/apache_release.h"
+#include "cmd/deploy/planning/render.h"
 #include "cmd/deploy/planning/secure_settings.h"
 #include "cmd/deploy/planning/topology.h"
 #include "core/admin/cluster.h"
@@ -48,10 +52,28 @@ Fallible<std::unique_ptr<cmd::AdminSession>> open_as_reader(const KafkaAccess& a
   return open_admin_session(access.properties);
 }
 
+// A server may accept clients on only one address, which need not be that of its host.
+std::string zookeeper_client_address(const AgentSession& session, const HostSpec& host) {
+  const ReleaseStore store({.cluster = session.cluster.name, .host = host, .role = Role::kZooKeeper});
+  const Release release = store.load(store.selection().links.current).value_or(Release());
+  Settings settings = release_settings(release);
+  if (release.files.empty() && host.zookeeper->apache) {
+    const ApacheServer apache = describe_apache_server(host, Role::kZooKeeper, *host.zookeeper->apache);
+    settings = apache_settings(Role::kZooKeeper, apache.config, apache.launch);
+  }
+
+  // A secure server's certificate is valid only for the address of its host.
+  std::string address = session.cluster.secure ? "" : setting_or(settings, "clientPortAddress");
+  const zk::QuorumConfig ensemble = ensemble_of(settings).value_or(zk::QuorumConfig());
+  const auto own = ensemble.servers.find(host.zookeeper->id);
+  if (address.empty() && own != ensemble.servers.end() && own->second.client) address = own->second.client->host;
+  return address.empty() || address == "0.0.0.0" || address == "::" ? host.address : address;
+}
+
 }  // namespace
 
 Fallible<ZooKeeperAccess> zookeeper_access(const AgentSession& session, const HostSpec& server) {
-  ZooKeeperAccess access{.host = server.address, .port = server.zookeeper->client_port};
+  ZooKeeperAccess access{.host = zookeeper_client_address(session, server), .port = server.zookeeper->client_port};
   if (!session.cluster.secure) return access;
   auto context = net::TlsContext::make(host_tls_settings(session.host), net::TlsSide::kClient);
   if (!context) return failure(context.error().text(), "run `kz deploy apply`", Errc::kUnavailable);

@@ -62,8 +62,9 @@ Fallible<ZooKeeperState> handle_query_zookeeper(AgentSession& session, const Que
       cmd::send_four_letter_word(access->host, access->port, "srvr", access->tls, kSrvrQueryTimeoutMs);
   if (!response) return ZooKeeperState{};
   std::string mode = srvr_field(*response, "Mode");
+  if (mode.empty() && !response->contains("not currently serving")) return ZooKeeperState{};
   if (mode == "read-only") mode.clear();  // such a server has no quorum
-  return ZooKeeperState{mode, parse_decimal_or_hex<Zxid>(trim(srvr_field(*response, "Zxid"))).value_or(0)};
+  return ZooKeeperState{mode, parse_decimal_or_hex<Zxid>(trim(srvr_field(*response, "Zxid"))).value_or(0), true};
 }
 
 // Returns the dynamic settings of one broker. Without `keys`, it returns all of them.

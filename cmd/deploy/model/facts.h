@@ -119,8 +119,9 @@ BOOST_DESCRIBE_STRUCT(ListenFailure, (), (port, in_use, error))
 struct ZooKeeperState {
   std::string mode{};  // "leader", "follower", "observer", "standalone", or empty if the server is not serving
   int64_t zxid = 0;
+  bool responds = false;  // if not, an empty mode proves nothing: the server may be serving others
 };
-BOOST_DESCRIBE_STRUCT(ZooKeeperState, (), (mode, zxid))
+BOOST_DESCRIBE_STRUCT(ZooKeeperState, (), (mode, zxid, responds))
 
 struct BrokerState {
   int32_t id = 0;

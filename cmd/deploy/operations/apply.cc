@@ -187,7 +187,7 @@ Fallible<void> uninstall_returned_hosts(Deployment& deployment, const ApplyOptio
     for (const Role role : {Role::kBroker, Role::kZooKeeper}) {
       const BeginStep stop{.role = role, .action = StepAction::kStop, .kill = options.run.kill};
       if (found->second.server(role).current)
-        KZ_RETURN_IF_ERROR(run_steps(deployment, {{name, stop}}, options.run.stall_timeout_ms));
+        KZ_RETURN_IF_ERROR(run_steps(deployment, {{name, stop}}, Outage::kAny, options.run.stall_timeout_ms));
       KZ_RETURN_IF_ERROR(deployment.call(name, Uninstall{.role = role, .leaves_cluster = true}));
     }
 

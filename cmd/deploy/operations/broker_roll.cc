@@ -129,7 +129,7 @@ class BrokerRoll {
     for (const std::string& host : hosts) {
       Fallible<void> recovered = await_recovery(host, {}, roll_.wait_options(true, ""));
       if (recovered && roll_.options.check_server) recovered = roll_.options.check_server(roll_.change(host));
-      if (!recovered) return std::unexpected(roll_.put_back_started(host, recovered.error()));
+      if (!recovered) return std::unexpected(roll_.put_back(host, recovered.error()));
       KZ_RETURN_IF_ERROR(set_overrides(host));
     }
 
@@ -195,30 +195,14 @@ class BrokerRoll {
   Fallible<void> await_safe_stop(const std::string& host) {
     const WaitOptions options =
         roll_.wait_options(true, fmt::format("`kz can-stop {}` lists the partitions", id(host)));
-    return wait_until(frontend_, options, [&]() -> Fallible<Poll> {
-      KZ_TRY(const StopVerdict verdict, deployment_.call_kafka(CheckBrokerStop{.broker = id(host)}));
-      if (verdict.outage_count > 0 && !roll_.options.accept_outage) {
-        return failure(fmt::format("restarting {} would interrupt {}:{}", roll_.name(host),
-                                   count_text(verdict.outage_count, "partition"),
-                                   partition_lines(verdict.outages, verdict.outage_count)),
-                       "raise their replication factor with `kz rebalance`, or add --accept-outage");
-      }
-      if (verdict.blocking.empty()) return Poll{.done = true};
-
-      // The wait goes on while `remaining` falls. The weight makes one blocking partition less count as progress,
-      // however much the producers have added to the others.
-      constexpr int64_t kPartitionWeight = int64_t{1} << 42;
-      return Poll{false, verdict.blocking_count * kPartitionWeight + verdict.blocking_bytes_behind,
-                  fmt::format("{} cannot stop because of {}: {}", roll_.name(host),
-                              count_text(verdict.blocking_count, "partition"), verdict.blocking.front())};
-    });
+    const Outage accepted = roll_.options.accepted(Role::kBroker);
+    return wait_until(frontend_, options, [&] { return check_stop(deployment_, {host}, Role::kBroker, accepted); });
   }
 
   // Waits until the broker may stop, and returns the ISRs that it must rejoin.
   Fallible<IsrRecord> prepare_stop(const std::string& host) {
     if (!recovered_.contains(host) && roll_.options.kill) {
-      // With --kill, a broker that hangs needs no checks. QueryKafka omits it even while it is registered, and it
-      // serves no partition.
+      // With --kill, a broker that hangs is not awaited. QueryKafka omits it even while it is registered.
       const Fallible<KafkaState> kafka = deployment_.call_kafka(QueryKafka{});
       if (!kafka && kafka.error().code != Errc::kUnavailable) return std::unexpected(kafka.error());
       if (!kafka || std::ranges::count(kafka->brokers, id(host), &BrokerState::id) == 0) return IsrRecord{};

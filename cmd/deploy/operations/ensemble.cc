@@ -60,6 +60,11 @@ std::optional<std::string> zookeeper_leader(const ZooKeeperStates& states) {
   return std::nullopt;
 }
 
+bool are_known_idle(const ZooKeeperStates& states, const std::vector<std::string>& hosts) {
+  return std::ranges::all_of(
+      hosts, [&](const std::string& host) { return states.at(host).responds && states.at(host).mode.empty(); });
+}
+
 bool has_caught_up(const ZooKeeperState& server, int64_t leader_zxid) {
   // Until the first transaction of an epoch, only the leader reports a zxid of that epoch, with the counter 0.
   constexpr int64_t kCounterMask = 0xffffffff;

@@ -4,6 +4,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "cmd/deploy/model/facts.h"
 #include "core/zk/config/quorum_config.h"
@@ -24,6 +25,8 @@ bool quorum_is_possible(const ClusterSpec& spec, const ClusterFacts& facts);
 
 // Returns the host of the leader or of the standalone server.
 std::optional<std::string> zookeeper_leader(const ZooKeeperStates& states);
+// Whether each of these servers has itself responded that it is not serving.
+bool are_known_idle(const ZooKeeperStates& states, const std::vector<std::string>& hosts);
 // Whether the server serves and has all transactions up to a zxid that the leader had.
 bool has_caught_up(const ZooKeeperState& server, int64_t leader_zxid);
 

@@ -8,10 +8,7 @@
 #include <map>
 #include <utility>
 
-#include "cmd/deploy/model/cluster_requests.h"
 #include "cmd/deploy/model/restart_mark.h"
-#include "cmd/deploy/operations/broker_roll.h"
-#include "cmd/deploy/operations/ensemble.h"
 #include "cmd/deploy/operations/steps.h"
 #include "cmd/deploy/operations/survey.h"
 #include "cmd/deploy/planning/apache_config.h"
@@ -74,40 +71,6 @@ HostNames selected_running(const ClusterSpec& spec, const ClusterFacts& facts, c
   return hosts;
 }
 
-Fallible<void> check_brokers_can_stop(const Deployment& deployment, const HostNames& hosts) {
-  for (const std::string& host : hosts) {
-    KZ_TRY(const StopVerdict verdict,
-           deployment.call_kafka(CheckBrokerStop{.broker = deployment.host(host).broker->id}));
-    if (verdict.blocking_count + verdict.outage_count == 0) continue;
-    return failure(
-        fmt::format("stopping {} would interrupt {}:{}{}", server_text(deployment.spec(), {host, Role::kBroker}),
-                    count_text(verdict.blocking_count + verdict.outage_count, "partition"),
-                    partition_lines(verdict.blocking, verdict.blocking_count),
-                    partition_lines(verdict.outages, verdict.outage_count)),
-        "add --accept-outage to stop it anyway");
-  }
-  return {};
-}
-
-Fallible<void> check_quorum_remains(const ClusterSpec& spec, const ClusterFacts& facts, const HostNames& hosts) {
-  // A follower stands in for a leader that does not respond.
-  std::optional<std::string> leader = zookeeper_leader(facts.zookeeper);
-  for (const auto& [host, state] : facts.zookeeper) {
-    if (!leader && !state.mode.empty()) leader = host;
-  }
-  if (hosts.empty() || !leader) return {};
-
-  ZooKeeperIds others;
-  for (const auto& [host, state] : facts.zookeeper) {
-    if (!state.mode.empty() && std::ranges::count(hosts, host) == 0)
-      others.insert(host_named(spec, host)->zookeeper->id);
-  }
-  if (server_membership(spec, facts, *host_named(spec, *leader)).is_quorum(others)) return {};
-  return failure(fmt::format("ZooKeeper would lose its quorum without {}, while brokers are running",
-                             servers_text(spec, hosts, Role::kZooKeeper)),
-                 "stop the brokers first, or add --accept-outage");
-}
-
 // The registered brokers that no host of the spec has.
 std::vector<int32_t> unlisted_broker_ids(const ClusterSpec& spec, const ClusterFacts& facts) {
   std::vector<int32_t> ids;
@@ -123,8 +86,9 @@ Fallible<void> stop_brokers_together(const Deployment& deployment, const Cluster
   const auto controller = std::ranges::stable_partition(hosts, [&](const std::string& host) {
     return !facts.kafka || deployment.host(host).broker->id != facts.kafka->controller;
   });
-  KZ_RETURN_IF_ERROR(stop_unchecked(deployment, HostNames(hosts.begin(), controller.begin()), Role::kBroker, options));
-  return stop_unchecked(deployment, HostNames(controller.begin(), controller.end()), Role::kBroker, options);
+  KZ_RETURN_IF_ERROR(
+      stop_hosts(deployment, HostNames(hosts.begin(), controller.begin()), Role::kBroker, Outage::kAny, options));
+  return stop_hosts(deployment, HostNames(controller.begin(), controller.end()), Role::kBroker, Outage::kAny, options);
 }
 
 // A server that has failed may be waiting for systemd to start it again, so it gets a stop too.
@@ -136,7 +100,7 @@ Fallible<void> cancel_automatic_starts(const Deployment& deployment, const Clust
     if (server.role != role || found == nullptr || found->running() || !found->current) continue;
     steps[server.host] = {.role = role, .action = StepAction::kStop, .kill = options.kill};
   }
-  return run_steps(deployment, steps, options.stall_timeout_ms);
+  return run_steps(deployment, steps, Outage::kAny, options.stall_timeout_ms);
 }
 
 Fallible<RestartMark> valid_restart_mark(const Deployment& deployment, const ServerName& server) {
@@ -249,14 +213,14 @@ std::vector<ServerName> ServerFilter::servers(const ClusterSpec& spec) const {
   return selected;
 }
 
-Fallible<void> stop_unchecked(const Deployment& deployment, const HostNames& hosts, Role role,
-                              const RunOptions& options) {
+Fallible<void> stop_hosts(const Deployment& deployment, const HostNames& hosts, Role role, Outage accepted,
+                          const RunOptions& options) {
   if (hosts.empty()) return {};
   Frontend& frontend = deployment.frontend();
   const int64_t started_ms = frontend.monotonic_ms();
   std::map<std::string, BeginStep> steps;
   for (const std::string& host : hosts) steps[host] = {.role = role, .action = StepAction::kStop, .kill = options.kill};
-  KZ_RETURN_IF_ERROR(run_steps(deployment, steps, options.stall_timeout_ms));
+  KZ_RETURN_IF_ERROR(run_steps(deployment, steps, accepted, options.stall_timeout_ms));
   frontend.completed(fmt::format("Stopped {} in {}", servers_text(deployment.spec(), hosts, role),
                                  seconds_text(frontend.monotonic_ms() - started_ms)));
   return {};
@@ -297,16 +261,17 @@ Fallible<void> stop_servers(Deployment& deployment, const std::string& lock_owne
   if (spare_zookeeper) zookeepers.clear();
 
   // If some brokers keep running, they must be able to do without the servers that stop. Registered brokers that the
-  // file does not list count as running.
+  // file does not list count as running, and so do those on unreachable hosts that are not selected.
+  const auto may_remain = [&](const HostSpec* host) {
+    const ServerFacts* found = server_facts(facts, {host->name, Role::kBroker});
+    return (found == nullptr || found->running()) &&
+           (!selection.has_host(host->name) || selection.role == Role::kZooKeeper);
+  };
   const bool brokers_remain =
-      brokers.size() < running_hosts(spec, facts, Role::kBroker).size() || !unlisted_broker_ids(spec, facts).empty();
-  const bool checked = !options.accept_outage && brokers_remain;
-  if (checked) KZ_RETURN_IF_ERROR(check_quorum_remains(spec, facts, zookeepers));
-  if (checked && !facts.kafka && !brokers.empty()) {
-    return failure("cannot check whether the other brokers can take over, because no broker responds",
-                   "try again, stop all brokers, or add --accept-outage");
-  }
-  if (checked) KZ_RETURN_IF_ERROR(check_brokers_can_stop(deployment, brokers));
+      std::ranges::any_of(hosts_with(spec, Role::kBroker), may_remain) || !unlisted_broker_ids(spec, facts).empty();
+  const Outage accepted = options.accept_outage || !brokers_remain ? Outage::kAny : Outage::kNone;
+  KZ_RETURN_IF_ERROR(require_safe_stop(deployment, zookeepers, Role::kZooKeeper, accepted, 0));
+  KZ_RETURN_IF_ERROR(require_safe_stop(deployment, brokers, Role::kBroker, accepted, 0));
 
   const int64_t count = std::ssize(brokers) + std::ssize(zookeepers);
   if (count > 0)
@@ -315,12 +280,11 @@ Fallible<void> stop_servers(Deployment& deployment, const std::string& lock_owne
 
   // Stop the brokers, and then ZooKeeper.
   KZ_RETURN_IF_ERROR(cancel_automatic_starts(deployment, facts, selection, Role::kBroker, options));
-  if (checked) {
+  if (accepted == Outage::kNone) {
     // The brokers stop one at a time, each after a new check, because each stop changes what the next would interrupt.
     for (const std::string& host : brokers) {
       KZ_RETURN_IF_ERROR(check_interrupt(frontend));
-      KZ_RETURN_IF_ERROR(check_brokers_can_stop(deployment, {host}));
-      KZ_RETURN_IF_ERROR(stop_unchecked(deployment, {host}, Role::kBroker, options));
+      KZ_RETURN_IF_ERROR(stop_hosts(deployment, {host}, Role::kBroker, accepted, options));
     }
   } else {
     KZ_RETURN_IF_ERROR(stop_brokers_together(deployment, facts, brokers, options));
@@ -328,7 +292,7 @@ Fallible<void> stop_servers(Deployment& deployment, const std::string& lock_owne
   if (!zookeepers.empty()) KZ_RETURN_IF_ERROR(check_interrupt(frontend));
   if (!spare_zookeeper)
     KZ_RETURN_IF_ERROR(cancel_automatic_starts(deployment, facts, selection, Role::kZooKeeper, options));
-  KZ_RETURN_IF_ERROR(stop_unchecked(deployment, zookeepers, Role::kZooKeeper, options));
+  KZ_RETURN_IF_ERROR(stop_hosts(deployment, zookeepers, Role::kZooKeeper, accepted, options));
 
   // The reachable servers have stopped, but the command still fails if a host was unreachable.
   Fallible<void> all = deployment.require_all_hosts();
@@ -448,7 +412,7 @@ Fallible<void> destroy_cluster(Deployment& deployment, const std::string& lock_o
   KZ_RETURN_IF_ERROR(stop_brokers_together(deployment, facts, running_hosts(spec, facts, Role::kBroker), options));
   KZ_RETURN_IF_ERROR(cancel_automatic_starts(deployment, facts, {}, Role::kZooKeeper, options));
   KZ_RETURN_IF_ERROR(
-      stop_unchecked(deployment, running_hosts(spec, facts, Role::kZooKeeper), Role::kZooKeeper, options));
+      stop_hosts(deployment, running_hosts(spec, facts, Role::kZooKeeper), Role::kZooKeeper, Outage::kAny, options));
   KZ_RETURN_IF_ERROR(check_interrupt(frontend));
 
   const auto uninstall = [&](const HostSpec& host) -> Fallible<void> {

@@ -41,8 +41,8 @@ Fallible<bool> has_unfinished_restart(const Deployment& deployment, const Server
 Fallible<void> destroy_cluster(Deployment& deployment, const std::string& lock_owner, bool delete_data,
                                const RunOptions& options, const HostNames& dead = {});
 
-// Stops servers of one role together, without any check.
-Fallible<void> stop_unchecked(const Deployment& deployment, const HostNames& hosts, Role role,
-                              const RunOptions& options);
+// Stops servers of one role together.
+Fallible<void> stop_hosts(const Deployment& deployment, const HostNames& hosts, Role role, Outage accepted,
+                          const RunOptions& options);
 
 }  // namespace kz::deploy

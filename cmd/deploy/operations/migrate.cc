@@ -12,6 +12,7 @@
 #include "cmd/deploy/model/apache_requests.h"
 #include "cmd/deploy/model/layout.h"
 #include "cmd/deploy/operations/apply.h"
+#include "cmd/deploy/operations/ensemble.h"
 #include "cmd/deploy/operations/records.h"
 #include "cmd/deploy/operations/survey.h"
 #include "cmd/deploy/planning/apache_config.h"
@@ -67,9 +68,9 @@ HostNames hosts_on_apache(const ClusterSpec& spec, const ClusterFacts& facts, Ro
   return names;
 }
 
-bool is_ensemble_stopped(const ClusterFacts& facts) {
+bool is_ensemble_stopped(const ClusterSpec& spec, const ClusterFacts& facts) {
   return !facts.zookeeper.empty() && !facts.kafka &&
-         std::ranges::all_of(facts.zookeeper, [](const auto& entry) { return entry.second.mode.empty(); });
+         are_known_idle(facts.zookeeper, running_hosts(spec, facts, Role::kZooKeeper));
 }
 
 // Returns the obstacles to replacing Apache's servers with the releases in `targets`. They come from three checks: of
@@ -77,6 +78,12 @@ bool is_ensemble_stopped(const ClusterFacts& facts) {
 // servers are merged.
 Fallible<cmd::Findings> migration_findings(Deployment& deployment, const ClusterFacts& facts, const Targets& targets) {
   cmd::Findings findings = check_migration(deployment.spec(), facts, targets);
+  for (const std::string& host : running_hosts(deployment.spec(), facts, Role::kZooKeeper)) {
+    if (facts.zookeeper.at(host).responds) continue;
+    findings.push_back(cmd::unchecked_finding(server_label(host, Role::kZooKeeper),
+                                              "the quorum: the server runs, but does not respond",
+                                              "see `kz deploy status` and `kz deploy logs`"));
+  }
 
   deployment.frontend().progress("running kz doctor on the hosts");
   for (const Role role : kRoles) {
@@ -92,7 +99,7 @@ Fallible<cmd::Findings> migration_findings(Deployment& deployment, const Cluster
     for (const std::string& host : hosts) by_host[host];
     KZ_RETURN_IF_ERROR(deployment.for_each(hosts, [&](const HostSpec& host) -> Fallible<void> {
       // With a stopped ensemble, `kz doctor` skips the checks that need other servers to be running.
-      const CheckReplacement request{targets.at({host.name, role}), is_ensemble_stopped(facts)};
+      const CheckReplacement request{targets.at({host.name, role}), is_ensemble_stopped(deployment.spec(), facts)};
       KZ_TRY(by_host.at(host.name), deployment.call(host.name, request));
       return {};
     }));
@@ -164,7 +171,7 @@ Fallible<RunResult> replace_servers(Deployment& deployment, const ClusterFacts& 
 
   // The brokers are replaced first. If ZooKeeper is stopped, it goes first instead, because no broker can start without
   // it.
-  const bool stopped = is_ensemble_stopped(facts);
+  const bool stopped = is_ensemble_stopped(deployment.spec(), facts);
   if (!stopped) options.role_order = {Role::kBroker, Role::kZooKeeper};
   // With first_only, the run ends after one restart, and the second role is left out altogether. Starts do not count,
   // so all stopped brokers of the plan are replaced too, before that restart.
@@ -308,7 +315,7 @@ Fallible<void> migrate(Deployment& deployment, const MigrationOptions& options) 
   // The plan lists ZooKeeper first, but a running cluster gets its brokers replaced first. The changes are reordered so
   // that the operator sees them in that order.
   Plan plan = plan_changes(spec, facts, targets);
-  if (!is_ensemble_stopped(facts)) {
+  if (!is_ensemble_stopped(deployment.spec(), facts)) {
     std::ranges::stable_partition(plan.changes, is_broker_change);  // the order of the run
   } else if (options.selection.servers(spec) != ServerFilter{}.servers(spec)) {
     // The run starts only the selected servers, so the rest of a stopped cluster would stay down.

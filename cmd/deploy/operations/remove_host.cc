@@ -71,8 +71,11 @@ class HostRemoval {
     return server != nullptr && (server->running() || server->current);
   }
 
+  Fallible<void> stop(Role role) const {
+    return stop_hosts(deployment_, {host_.name}, role, options_.run.accepted(role), options_.run);
+  }
+
   Fallible<void> check_remaining_cluster() const {
-    KZ_RETURN_IF_ERROR(deployment_.require_no_foreign_host());
     if (!removes(Role::kBroker) && !removes(Role::kZooKeeper)) {
       return failure(fmt::format("{} has no server with the role {}", host_.name, role_name(*options_.role)));
     }
@@ -240,8 +243,7 @@ class HostRemoval {
       if (!deletion.changes.empty()) KZ_RETURN_IF_ERROR(deployment_.call_kafka(deletion));
     }
 
-    if (is_installed(Role::kBroker))
-      KZ_RETURN_IF_ERROR(stop_unchecked(deployment_, {host_.name}, Role::kBroker, options_.run));
+    if (is_installed(Role::kBroker)) KZ_RETURN_IF_ERROR(stop(Role::kBroker));
     if (!reachable_) KZ_RETURN_IF_ERROR(retire_broker());
 
     // A topic may have been created on the broker between the drain and the stop.
@@ -258,7 +260,7 @@ class HostRemoval {
     const ZooKeeperIds ids = running_zookeeper_ids(remaining_, facts_);
     if (!server_membership(deployment_.spec(), facts_, host_).is_quorum(ids)) return {};
 
-    KZ_RETURN_IF_ERROR(stop_unchecked(deployment_, {host_.name}, Role::kZooKeeper, options_.run));
+    KZ_RETURN_IF_ERROR(stop(Role::kZooKeeper));
     const WaitOptions wait{.stall_timeout_ms = options_.run.stall_timeout_ms, .interruptible = false};
     KZ_RETURN_IF_ERROR(wait_until(frontend_, wait, [&]() -> Fallible<Poll> {
       KZ_TRY(const ZooKeeperStates states, deployment_.call_all(others, QueryZooKeeper{}));
@@ -276,7 +278,7 @@ class HostRemoval {
     RunOptions run_options = options_.run;
     run_options.after_role = [this](Role role) -> Fallible<void> {
       if (role != Role::kZooKeeper || !is_installed(role)) return {};
-      return stop_unchecked(deployment_, {host_.name}, role, options_.run);
+      return stop(role);
     };
     KZ_RETURN_IF_ERROR(run_plan(deployment_, facts_, plan, run_options));
     return {};

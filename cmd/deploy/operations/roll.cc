@@ -10,21 +10,13 @@
 #include "cmd/deploy/operations/survey.h"
 #include "cmd/deploy/planning/topology.h"
 #include "core/base/result.h"
+#include "core/text/join.h"
 
 namespace kz::deploy {
 namespace {
 
 constexpr int64_t kExitCheckIntervalMs = 1000;
 constexpr int64_t kPauseSliceMs = 100;
-
-Failure with_put_back(Failure cause, const std::string& server, const Fallible<void>& put_back) {
-  if (put_back) {
-    cause.append(fmt::format("\n{} was put back as it was", server));
-  } else {
-    cause.append(fmt::format("\nputting {} back has failed too: {}", server, put_back.error().what()));
-  }
-  return cause;
-}
 
 }  // namespace
 
@@ -72,7 +64,7 @@ WaitOptions Roll::wait_options(bool interruptible, std::string remedy) const {
 }
 
 Fallible<void> Roll::run_and_refresh(const std::map<std::string, BeginStep>& steps) {
-  KZ_RETURN_IF_ERROR(run_steps(deployment, steps, options.stall_timeout_ms));
+  KZ_RETURN_IF_ERROR(run_steps(deployment, steps, options.accepted(role), options.stall_timeout_ms));
   HostNames hosts;
   for (const auto& entry : steps) {
     hosts.push_back(entry.first);
@@ -125,32 +117,35 @@ Fallible<void> Roll::restart(const std::string& host, const AwaitRecovery& await
   KZ_RETURN_IF_ERROR(run_step({host}, StepAction::kRestart));
   Fallible<void> recovered = await_recovery();
   if (recovered && options.check_server) recovered = options.check_server(change(host));
-  // If the connection to the host is lost, nothing shows that the server is at fault, so it is not put back.
-  if (recovered || recovered.error().code == Errc::kUnreachable) return recovered;
-
-  const ServerName server{host, role};
-  Failure cause = with_current_output(deployment, server, recovered.error());
-  if (!changes_release(host)) return std::unexpected(std::move(cause));
-  const BeginStep step{role, StepAction::kRestart, earlier_release_.at(host), History::kPutBack, options.kill};
-  Fallible<void> put_back = run_and_refresh({{host, step}});
-  if (put_back) put_back = await_recovery();
-  return std::unexpected(with_put_back(std::move(cause), name(host), put_back));
+  return recovered ? recovered : std::unexpected(put_back(host, recovered.error(), await_recovery));
 }
 
-Failure Roll::put_back_started(const std::string& host, Failure cause) {
+Failure Roll::put_back(const std::string& host, Failure cause, const AwaitRecovery& await_recovery) {
+  // After a lost connection or Ctrl-C, nothing shows that the server is at fault.
   if (cause.code == Errc::kUnreachable || cause.code == Errc::kCancelled) return cause;
   cause = with_current_output(deployment, {host, role}, std::move(cause));
 
   // There must be something to go back to: an earlier release, or Apache's server. An adopted server has no release
   // until kz replaces it.
+  const std::string& earlier = earlier_release_.at(host);
+  const bool was_running = change(host).kind == ChangeKind::kRestart;
   const bool may_replace_apache = apache_install(deployment.host(host), role) != nullptr && !change(host).target.apache;
-  if (!changes_release(host) || (earlier_release_.at(host).empty() && !may_replace_apache)) return cause;
+  if (!changes_release(host) || (earlier.empty() && !was_running && !may_replace_apache)) return cause;
 
-  const BeginStep stop{.role = role, .action = StepAction::kStop, .kill = options.kill};
-  const BeginStep select{role, StepAction::kSelect, earlier_release_.at(host), History::kPutBack};
-  Fallible<void> put_back = run_and_refresh({{host, stop}});
-  if (put_back) put_back = run_and_refresh({{host, select}});
-  return with_put_back(std::move(cause), name(host), put_back);
+  Fallible<void> done;
+  if (!was_running) done = run_and_refresh({{host, {.role = role, .action = StepAction::kStop, .kill = options.kill}}});
+  const StepAction action = was_running ? StepAction::kRestart : StepAction::kSelect;
+  if (done) done = run_and_refresh({{host, {role, action, earlier, History::kPutBack, options.kill}}});
+  if (done && await_recovery) done = await_recovery();
+
+  if (done) {
+    cause.append(fmt::format("\n{} was put back as it was", name(host)));
+  } else {
+    cause.append(fmt::format("\nputting {} back has failed too: {}", name(host), done.error().what()));
+    append_separated(cause.remedy, "\n",
+                     "repair the other servers, and then run this command again or `kz deploy rollback`");
+  }
+  return cause;
 }
 
 Fallible<bool> Roll::has_exited(const std::string& host) {

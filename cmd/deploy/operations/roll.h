@@ -44,8 +44,9 @@ class Roll {
   // Restarts a server, awaits its recovery and calls RunOptions::check_server. If either fails, this puts the server
   // back and awaits that recovery. Ignores Ctrl-C.
   Fallible<void> restart(const std::string& host, const AwaitRecovery& await_recovery);
-  // Stops a server that was started but has not recovered, and selects its earlier release. Returns the whole failure.
-  Failure put_back_started(const std::string& host, Failure cause);
+  // Returns a server that has not recovered to its earlier release, running only if it was running before. A server
+  // that the cluster needs stays as it is. Returns the whole failure.
+  Failure put_back(const std::string& host, Failure cause, const AwaitRecovery& await_recovery = {});
 
   // Whether the process that `facts` has for the server has exited. Queries the host at most once per second.
   Fallible<bool> has_exited(const std::string& host);

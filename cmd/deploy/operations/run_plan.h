@@ -3,7 +3,7 @@
 // All releases are staged on all hosts first. For each role, the servers that are down are then started together, and
 // the running ones are restarted one at a time: ZooKeeper's observers, followers and leader, and the brokers with the
 // controller last. A server stops only when all others have recovered and the cluster can do without it. A server that
-// fails is put back on its earlier release, and the run ends there.
+// fails is put back on its earlier release, unless the cluster needs it by then, and the run ends there.
 //
 // The run keeps no state. After it was killed, a new plan contains exactly the changes that are left.
 #pragma once
@@ -15,6 +15,7 @@
 
 #include "cmd/deploy/model/host_requests.h"
 #include "cmd/deploy/operations/deployment.h"
+#include "cmd/deploy/operations/steps.h"
 #include "cmd/deploy/operations/wait.h"
 #include "cmd/deploy/planning/plan.h"
 
@@ -42,6 +43,10 @@ struct RunOptions {
   std::function<Fallible<void>(const ServerChange&)> check_server{};
   // Called with the latest facts before the steps of these servers begin. A failure ends the run.
   std::function<Fallible<void>(const ClusterFacts&, const std::vector<ServerName>&)> before_steps{};
+
+  Outage accepted(Role role) const {
+    return accept_outage || (accept_quorum_loss && role == Role::kZooKeeper) ? Outage::kByDesign : Outage::kNone;
+  }
 };
 
 struct RunResult {

@@ -84,18 +84,25 @@ class EnsembleWatch {
   int64_t leader_zxid_ = 0;
 };
 
-// Waits, up to the grace time, for any server to serve. A follower is enough: it proves that there is a leader, which
-// may only be too busy to respond.
-Fallible<bool> ensemble_is_serving(Roll& roll) {
+// Whether all running servers still respond that they are not serving after the grace time. Even a follower proves that
+// there is a leader, which may only be too busy to respond. With --kill, a silent server is taken to hang.
+Fallible<bool> ensemble_is_idle(Roll& roll) {
   EnsembleWatch watch(roll);
-  bool found = false;
+  const bool may_elect = quorum_is_possible(roll.deployment.spec(), roll.facts);
+  bool idle = false;
   const WaitOptions options{.remedy = kEnsembleRemedy};
   KZ_RETURN_IF_ERROR(wait_until(roll.deployment.frontend(), options, [&]() -> Fallible<Poll> {
     KZ_TRY(const EnsembleView view, watch.poll());
-    found = std::ranges::any_of(view.states, [](const auto& entry) { return !entry.second.mode.empty(); });
-    return found || watch.grace_has_ended() ? Poll{.done = true} : watch.waiting(view);
+    const bool serving = std::ranges::any_of(view.states, [](const auto& entry) { return !entry.second.mode.empty(); });
+    idle = !serving && (roll.options.kill || are_known_idle(view.states, roll.running()));
+    if (serving || (idle && !may_elect)) return Poll{.done = true};
+    if (!watch.grace_has_ended()) return watch.waiting(view);
+    if (idle) return Poll{.done = true};
+    return failure("cannot check whether ZooKeeper is serving, because a running server does not respond",
+                   "`kz deploy status` shows which; to go on, run `kz deploy stop --role zookeeper --accept-outage` "
+                   "and then this command again");
   }));
-  return found;
+  return idle;
 }
 
 // Waits for a leader, and until the `required` servers are in sync. Sets `culprit` to one of them that is not. The
@@ -155,7 +162,7 @@ Fallible<std::string> await_next_zookeeper(Roll& roll) {
         ZooKeeperIds others = running_zookeeper_ids(spec, roll.facts);
         others.erase(id);
         if (membership.is_quorum(others)) return watch.waiting(view);
-        if (roll.options.accept_outage || roll.options.accept_quorum_loss) return Poll{.done = true};
+        if (roll.options.accepted(Role::kZooKeeper) != Outage::kNone) return Poll{.done = true};
         return failure("ZooKeeper would lose its quorum without " + roll.name(next),
                        "start the other ZooKeeper servers, or add --accept-outage");
       }));
@@ -170,11 +177,8 @@ Fallible<void> start_zookeeper_servers(Roll& roll) {
   // If the ensemble does not serve even now, the servers that are due for a restart get it together. There is no
   // service to interrupt, and one server alone could not recover if the old settings are the cause.
   if (roll.has_next_restart()) {
-    bool serving = false;
-    if (quorum_is_possible(roll.deployment.spec(), roll.facts)) {
-      KZ_TRY(serving, ensemble_is_serving(roll));
-    }
-    if (!serving) {
+    KZ_TRY(const bool idle, ensemble_is_idle(roll));
+    if (idle) {
       const HostNames restarted = roll.to_restart();
       KZ_RETURN_IF_ERROR(roll.run_step(restarted, StepAction::kRestart));
       started.insert(started.end(), restarted.begin(), restarted.end());
@@ -183,7 +187,7 @@ Fallible<void> start_zookeeper_servers(Roll& roll) {
 
   std::string culprit;
   if (Fallible<void> ready = await_ensemble(roll, started, true, culprit); !ready) {
-    return culprit.empty() ? ready : std::unexpected(roll.put_back_started(culprit, ready.error()));
+    return culprit.empty() ? ready : std::unexpected(roll.put_back(culprit, ready.error()));
   }
   roll.finish(started, "Started", started_ms);
   return {};

@@ -176,39 +176,16 @@ void check_stale_zookeeper_data(const std::vector<StoredDir>& dirs, cmd::Finding
   }
 }
 
-// Voters without data, such as replaced hosts, can elect one of themselves if they are a quorum. The ensemble would
-// then serve an empty tree. Before the cluster has an id, they are those that the first `apply` has not started yet.
-void check_empty_quorum(const ClusterSpec& spec, const std::vector<StoredDir>& dirs, cmd::Findings& out) {
-  const auto is_survivor = [](const StoredDir& stored) { return stored.dir->has_data && stored.server->current; };
-  const auto survivor = std::ranges::find_if(dirs, is_survivor);
-  if (spec.cluster_id.empty() || survivor == dirs.end()) return;
-  const Settings installed = release_settings(*survivor->server->current);
-  size_t voter_count = 0;
-  std::vector<std::string> empty;
-  for (const HostSpec* host : hosts_with(spec, Role::kZooKeeper)) {
-    const auto member = setting_value(installed, "server." + std::to_string(host->zookeeper->id));
-    if (!member || member->contains(":observer")) continue;
-    ++voter_count;
-    const auto is_own = [host](const StoredDir& stored) { return stored.host == host; };
-    const auto is_used = [&is_own](const StoredDir& stored) {
-      return is_own(stored) && (stored.dir->has_data || stored.server->running());
-    };
-    if (std::ranges::any_of(dirs, is_own) && std::ranges::none_of(dirs, is_used)) empty.push_back(host->name);
-  }
-  if (2 * empty.size() <= voter_count) return;
-  out.push_back(
-      {cmd::Level::kProblem, "ZooKeeper",
-       fmt::format("{} have no data and are a quorum, so they could replace the cluster's metadata with an "
-                   "empty tree",
-                   fmt::join(empty, ", ")),
-       fmt::format("mount their disks, or copy the version-2 directories from {} to them", survivor->host->name)});
+bool sees_whole_ensemble(const ClusterSpec& spec, const ClusterFacts& facts) {
+  return std::ranges::all_of(hosts_with(spec, Role::kZooKeeper),
+                             [&](const HostSpec* host) { return facts.hosts.contains(host->name); });
 }
 
 void check_stored_cluster_ids(const ClusterSpec& spec, const ClusterFacts& facts, cmd::Findings& out) {
   const std::vector<StoredDir> zookeeper = stored_dirs(spec, facts, Role::kZooKeeper);
   check_stale_zookeeper_data(zookeeper, out);
-  check_empty_quorum(spec, zookeeper, out);
-  const bool empty_zookeeper = facts.hosts.size() >= spec.hosts.size() && !facts.kafka && !zookeeper.empty() &&
+  std::ranges::move(check_empty_quorum(spec, facts), std::back_inserter(out));
+  const bool empty_zookeeper = sees_whole_ensemble(spec, facts) && !facts.kafka && !zookeeper.empty() &&
                                std::ranges::none_of(zookeeper, [](const StoredDir& stored) {
                                  return stored.dir->has_data || stored.server->running();
                                });
@@ -242,6 +219,42 @@ void check_stored_cluster_ids(const ClusterSpec& spec, const ClusterFacts& facts
 }
 
 }  // namespace
+
+cmd::Findings check_empty_quorum(const ClusterSpec& spec, const ClusterFacts& facts) {
+  const std::vector<StoredDir> dirs = stored_dirs(spec, facts, Role::kZooKeeper);
+  const auto survivor = std::ranges::find_if(dirs, [](const StoredDir& stored) { return stored.dir->has_data; });
+  // Before the cluster has an id, the empty voters are those that the first `apply` has not started yet. The loss of
+  // all data has its own finding.
+  if (spec.cluster_id.empty() || (survivor == dirs.end() && sees_whole_ensemble(spec, facts))) return {};
+
+  // New voters join one at a time, so they do not count until a survivor lists them.
+  const bool lists_voters = survivor != dirs.end() && survivor->server->current && !survivor->server->current->apache;
+  const Settings installed = lists_voters ? release_settings(*survivor->server->current) : Settings{};
+  size_t voter_count = 0;
+  std::vector<std::string> empty, unknown;
+  for (const HostSpec* host : hosts_with(spec, Role::kZooKeeper)) {
+    const auto member = setting_value(installed, "server." + std::to_string(host->zookeeper->id));
+    if (lists_voters ? !member || member->contains(":observer") : host->zookeeper->observer) continue;
+    ++voter_count;
+    const auto found = facts.hosts.find(host->name);
+    if (found == facts.hosts.end()) {
+      unknown.push_back(host->name);
+    } else if (const ServerFacts& server = found->second.zookeeper;
+               !server.running() && !server.dirs.empty() &&
+               std::ranges::none_of(server.dirs, &DataDirFacts::has_data)) {
+      empty.push_back(host->name);
+    }
+  }
+
+  if (empty.empty() || 2 * (empty.size() + unknown.size()) <= voter_count) return {};
+  const std::string with = unknown.empty() ? "" : fmt::format(" with the unreachable {}", fmt::join(unknown, ", "));
+  return {{cmd::Level::kProblem, "ZooKeeper",
+           fmt::format("{} have no data and are a quorum{}, so they could replace the cluster's metadata with an empty "
+                       "tree",
+                       fmt::join(empty, ", "), with),
+           fmt::format("mount their disks, or copy the version-2 directories from {} to them",
+                       survivor == dirs.end() ? "a host that has them" : survivor->host->name)}};
+}
 
 cmd::Findings check_hosts(const ClusterSpec& spec, const ClusterFacts& facts) {
   cmd::Findings out;

@@ -19,4 +19,8 @@ std::vector<ConnectionFacts> required_connections(const ClusterSpec& spec);
 // The checks of addresses, firewalls, ports, directories, stored ids, clocks and limits.
 cmd::Findings check_hosts(const ClusterSpec& spec, const ClusterFacts& facts);
 
+// The part of check_hosts() that guards each start of ZooKeeper. Voters without data can elect one of themselves if
+// they are a quorum, and would then serve an empty tree. An unreachable voter may have no data either.
+cmd::Findings check_empty_quorum(const ClusterSpec& spec, const ClusterFacts& facts);
+
 }  // namespace kz::deploy
