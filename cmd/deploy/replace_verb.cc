@@ -63,19 +63,32 @@ class HostReplacement {
     return facts && std::ranges::count(removed_hosts(*facts), old_, &RemovedHost::name) > 0;
   }
 
+  // Once the old host has been left out, it stays out of all later phases.
+  Fallible<std::unique_ptr<Deployment>> connect(const ClusterSpec& spec) {
+    std::unique_ptr<Deployment> deployment = call_.connect(spec);
+    if (host_named(spec, old_) == nullptr) return deployment;
+    if (old_failure_) deployment->leave_out(old_, *old_failure_);
+    KZ_RETURN_IF_ERROR(lock_for_removal(*deployment, old_, options_.lock_owner));
+    if (deployment->unreachable().contains(old_)) old_failure_ = deployment->unreachable().at(old_);
+    options_.run.accept_quorum_loss = old_failure_ && deployment->host(old_).zookeeper;
+    return deployment;
+  }
+
   Fallible<void> apply(const ClusterSpec& spec, ApplyOptions options,
-                       std::vector<Role> roles = {Role::kZooKeeper, Role::kBroker}) const {
+                       std::vector<Role> roles = {Role::kZooKeeper, Role::kBroker}) {
+    KZ_TRY(const auto deployment, connect(spec));
     options.lock_owner = options_.lock_owner;
     options.new_host = new_;
     options.run = options_.run;
     options.run.role_order = std::move(roles);
-    KZ_RETURN_IF_ERROR(apply_cluster(*call_.connect(spec), options));
+    KZ_RETURN_IF_ERROR(apply_cluster(*deployment, options));
     return {};
   }
 
   Fallible<void> remove(const ClusterSpec& spec, Role role) {
     options_.role = role;
-    KZ_RETURN_IF_ERROR(remove_host(*call_.connect(spec), options_));
+    KZ_TRY(const auto deployment, connect(spec));
+    KZ_RETURN_IF_ERROR(remove_host(*deployment, options_));
     return remove_host_from_file(call_.spec_path(), old_, role);
   }
 
@@ -136,7 +149,6 @@ class HostReplacement {
 
   Fallible<void> check_hosts_allow(Deployment& deployment, const ClusterFacts& facts) const {
     const ClusterSpec& spec = deployment.spec();
-    KZ_RETURN_IF_ERROR(deployment.require_no_foreign_host());
     KZ_RETURN_IF_ERROR(require_other_hosts(deployment, old_));
     if (facts.hosts.contains(old_)) KZ_RETURN_IF_ERROR(check_keeps_authority(deployment, old_));
     const HostSpec& old_host = deployment.host(old_);
@@ -161,7 +173,7 @@ class HostReplacement {
     KZ_TRY(const std::string text, text_with_new_host(listed, facts));
     KZ_TRY(const ClusterSpec spec, parse_spec_of_file(call_.spec_path(), text));
     KZ_RETURN_IF_ERROR(reject_only_problems(call_.frontend, check_spec(spec)));
-    const std::unique_ptr<Deployment> deployment = call_.connect(spec);
+    KZ_TRY(const auto deployment, connect(spec));
     KZ_TRY(facts, gather_facts(*deployment));
     KZ_RETURN_IF_ERROR(check_hosts_allow(*deployment, facts));
     const HostFacts& added = facts.hosts.at(new_);
@@ -185,10 +197,7 @@ class HostReplacement {
       call_.frontend.print(
           fmt::format("{} takes the place of {}", server_text(spec, {new_, role}), server_text(spec, {old_, role})));
     }
-    if (old_host.zookeeper) {
-      options_.run.accept_quorum_loss = !facts.hosts.contains(old_);
-      call_.frontend.print("All other servers restart, one at a time.");
-    }
+    if (old_host.zookeeper) call_.frontend.print("All other servers restart, one at a time.");
     if (options_.run.accept_quorum_loss) {
       call_.frontend.print(
           "ZooKeeper may lack a quorum for a moment during each of its restarts. The brokers keep serving.");
@@ -200,6 +209,7 @@ class HostReplacement {
   const VerbCall& call_;
   const std::string old_, new_;
   RemoveOptions options_;
+  std::optional<Failure> old_failure_;  // why the old host is left out
   // What an earlier run has done on the new host.
   bool broker_running_ = false;
   bool zookeeper_added_ = false;  // some server lists it as a member

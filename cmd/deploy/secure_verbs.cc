@@ -139,6 +139,7 @@ Fallible<void> confirm_rotation(const VerbCall& call, const CertificatePlan& pla
 
 Fallible<int> change_certificates(const VerbCall& call, Deployment& deployment, CertificateGoal goal) {
   const CertificateOptions options{goal, call.selection().hosts};
+  KZ_RETURN_IF_ERROR(deployment.lock(call.lock_owner()));
   if (goal != CertificateGoal::kRenew) {
     if (options.hosts.size() > 1) return failure("only one host can keep the key of the CA", "give --host once");
     if (!deployment.unreachable().empty()) {
@@ -148,7 +149,6 @@ Fallible<int> change_certificates(const VerbCall& call, Deployment& deployment, 
           "a host that misses the rotation is cut off; bring it back, or if it is lost, add --except " + host);
     }
   }
-  KZ_RETURN_IF_ERROR(deployment.lock(call.lock_owner()));
   KZ_TRY(const ClusterCertificates facts, gather_certificates(deployment));
   const CertificatePlan plan = plan_certificates(deployment.spec(), facts, options);
   if (plan.issuer_host.empty()) KZ_RETURN_IF_ERROR(deployment.require_all_hosts());

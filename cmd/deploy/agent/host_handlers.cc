@@ -186,7 +186,11 @@ void add_host_handlers(Handlers& handlers, HostLock& lock, Channel& channel) {
   });
   handlers.add<LockHost>(Access::kRead, [&lock](AgentSession& session, const LockHost& request) -> Fallible<Done> {
     KZ_RETURN_IF_ERROR(check_install_dir_is_protected(session.host));
-    KZ_RETURN_IF_ERROR(lock.acquire(session.host, request.owner));
+    if (Fallible<void> acquired = lock.acquire(session.host, request.owner); !acquired) {
+      // A host that cannot write its lock can run no step either, so it is of no more use than one that is down.
+      if (acquired.error().code != Errc::kLocked) acquired.error().code = Errc::kUnreachable;
+      return std::unexpected(acquired.error());
+    }
     KZ_RETURN_IF_ERROR(check_own_record(session));  // the previous owner of the lock may have claimed the host
     return Done{.changed = !std::exchange(session.locked, true)};
   });

@@ -362,6 +362,7 @@ Fallible<ApplyResult> apply_cluster(Deployment& deployment, const ApplyOptions& 
 Fallible<bool> roll_back_cluster(Deployment& deployment, const ApplyOptions& options) {
   const ClusterSpec& spec = deployment.spec();
   // The spec's binary is not needed, and may be the reason for the rollback.
+  KZ_RETURN_IF_ERROR(deployment.lock(options.lock_owner));
   KZ_RETURN_IF_ERROR(deployment.require_all_hosts());
   KZ_TRY(const ClusterFacts facts, lock_and_gather_facts(deployment, options.lock_owner, options.run.stall_timeout_ms));
 

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <mutex>
 #include <thread>
 
 #include "cmd/deploy/model/host_requests.h"
@@ -105,21 +106,37 @@ Fallible<void> Deployment::save_trust(const std::vector<Authority>& trusted) {
 
 Fallible<void> Deployment::lock(const std::string& owner) {
   KZ_RETURN_IF_ERROR(require_no_foreign_host());
+  if (locked_) return {};
+  std::map<std::string, Failure> broken;
+  std::mutex mutex;
   const auto lock_host = [&](const HostSpec& target) -> Fallible<void> {
-    KZ_RETURN_IF_ERROR(call(target.name, LockHost{owner}));
+    const Fallible<Done> locked = call(target.name, LockHost{owner});
+    if (locked) return {};
+    if (locked.error().code != Errc::kUnreachable) return std::unexpected(locked.error());
+    const std::lock_guard guard(mutex);
+    broken.emplace(target.name, locked.error());
     return {};
   };
-  HostNames names = reachable();
-  if (names.empty()) return require_all_hosts();
 
-  // If two operators start at once, each could lock some hosts, and both would fail. The host with the lowest name is
-  // therefore locked first, and decides between them.
+  // If two operators start at once, each could lock some hosts, and both would fail. The working host with the lowest
+  // name is therefore locked first, and decides between them.
+  HostNames names = reachable();
   std::ranges::sort(names);
-  KZ_RETURN_IF_ERROR(lock_host(host(names.front())));
-  names.erase(names.begin());
-  KZ_RETURN_IF_ERROR(for_each(names, lock_host));
+  auto next = names.begin();
+  while (next != names.end() && next - names.begin() == std::ssize(broken))
+    KZ_RETURN_IF_ERROR(lock_host(host(*next++)));
+  KZ_RETURN_IF_ERROR(for_each(HostNames(next, names.end()), lock_host));
+
+  for (const auto& [name, reason] : broken) leave_out(name, reason);
+  if (agents_.empty()) return require_all_hosts();
+  locked_ = true;
   frontend_.defer_interrupts();
   return {};
+}
+
+void Deployment::leave_out(const std::string& name, Failure reason) {
+  agents_.erase(name);
+  unreachable_.emplace(name, std::move(reason));
 }
 
 Fallible<void> Deployment::reconnect(const std::string& name, const std::string& owner) {

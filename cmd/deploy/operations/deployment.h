@@ -56,8 +56,11 @@ class Deployment {
   // Fails if a host belongs to another cluster. The file is then wrong, so no host may be changed.
   Fallible<void> require_no_foreign_host() const;
   // Calls require_no_foreign_host(). Then takes the lock of each connected host, until this object is destroyed.
-  // `owner` is shown to other operators. From then on, the frontend defers Ctrl-C.
+  // `owner` is shown to other operators. From then on, the frontend defers Ctrl-C. A host that cannot write its
+  // lock is left out, so call this before unreachable() or require_all_hosts(). A second call does nothing.
   Fallible<void> lock(const std::string& owner);
+  // Disconnects from a broken host, which counts as unreachable from then on.
+  void leave_out(const std::string& name, Failure reason);
   // Replaces the connection to a host by a new one that has the lock. Uninstall may have deleted the lock's file.
   Fallible<void> reconnect(const std::string& name, const std::string& owner);
 
@@ -115,6 +118,7 @@ class Deployment {
   std::map<std::string, std::unique_ptr<Agent>> agents_;
   std::map<std::string, Failure> unreachable_;
   HostNames preferred_;
+  bool locked_ = false;
 };
 
 // Returns a name for messages, such as "broker 2 on node2" or "ZooKeeper 1 on node1".

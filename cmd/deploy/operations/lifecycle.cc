@@ -309,6 +309,7 @@ Fallible<bool> has_unfinished_restart(const Deployment& deployment, const Server
 Fallible<void> restart_servers(Deployment& deployment, const std::string& lock_owner, const ServerFilter& selection,
                                const RunOptions& options) {
   const ClusterSpec& spec = deployment.spec();
+  KZ_RETURN_IF_ERROR(deployment.lock(lock_owner));
   for (const auto& [host, reason] : deployment.unreachable()) {
     if (std::ranges::count(selection.except, host) > 0) continue;
     return failure(reason.what(), fmt::format("repair the host, or restart the others with --except {}", host),
@@ -370,7 +371,7 @@ Fallible<void> destroy_cluster(Deployment& deployment, const std::string& lock_o
                                const RunOptions& options, const HostNames& dead) {
   const ClusterSpec& spec = deployment.spec();
   Frontend& frontend = deployment.frontend();
-  KZ_RETURN_IF_ERROR(deployment.require_no_foreign_host());
+  KZ_RETURN_IF_ERROR(deployment.lock(lock_owner));
 
   // The hosts named as dead must be exactly the unreachable ones.
   for (const HostSpec& host : spec.hosts) {

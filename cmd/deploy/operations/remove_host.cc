@@ -184,7 +184,7 @@ class HostRemoval {
 
   Fallible<void> await_unregistered() {
     const WaitOptions wait{.stall_timeout_ms = kRegistrationExpiryMs,
-                           .remedy = fmt::format("shut {} down, or repair the ssh connection to it", host_.name)};
+                           .remedy = fmt::format("shut {} down, or repair it and its ssh connection", host_.name)};
     return wait_until(frontend_, wait, [this]() -> Fallible<Poll> {
       KZ_TRY(const KafkaState kafka, deployment_.call_kafka(QueryKafka{.overrides = false}));
       return Poll{std::ranges::count(kafka.brokers, host_.broker->id, &BrokerState::id) == 0, 0,
@@ -347,7 +347,30 @@ Fallible<void> require_other_hosts(const Deployment& deployment, const std::stri
   return {};
 }
 
+Fallible<void> lock_for_removal(Deployment& deployment, const std::string& leaving, const std::string& lock_owner) {
+  KZ_RETURN_IF_ERROR(deployment.lock(lock_owner));
+  if (deployment.unreachable().contains(leaving)) return {};
+  KZ_TRY(const ClusterFacts facts, gather_facts(deployment));
+  const HostFacts& found = facts.hosts.at(leaving);
+  if (found.broker.running() || found.zookeeper.running()) return {};
+
+  // A broker without data can simply be uninstalled, but ZooKeeper would have to start for its vote.
+  std::vector<std::string> dead;
+  if (const HostSpec& host = deployment.host(leaving); host.zookeeper)
+    dead = missing_data_dirs(host, Role::kZooKeeper, found);
+  for (const Role role : kRoles) {
+    for (const DataDirFacts& dir : found.server(role).dirs) {
+      if (!dir.writable && found.server(role).current) dead.push_back(dir.path);
+    }
+  }
+  if (!dead.empty())
+    deployment.leave_out(leaving, {.message = fmt::format("{}: {} is unusable", leaving, dead.front())});
+  return {};
+}
+
 Fallible<void> remove_host(Deployment& deployment, const RemoveOptions& options) {
+  KZ_RETURN_IF_ERROR(options.role ? deployment.lock(options.lock_owner)
+                                  : lock_for_removal(deployment, options.host, options.lock_owner));
   return HostRemoval(deployment, options).run();
 }
 

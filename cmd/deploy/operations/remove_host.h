@@ -20,6 +20,10 @@ struct RemoveOptions {
 // Fails if a host other than `leaving` is unreachable.
 Fallible<void> require_other_hosts(const Deployment& deployment, const std::string& leaving);
 
+// Locks the hosts. Leaves the leaving host out if nothing runs on it and a disk of it is dead, so that it is removed
+// like a host that is down instead of having to be repaired first.
+Fallible<void> lock_for_removal(Deployment& deployment, const std::string& leaving, const std::string& lock_owner);
+
 // Moves the broker's replicas to the others and stops it. Then takes the ZooKeeper server out of the ensemble and out
 // of the brokers' zookeeper.connect. Uninstalls the servers and keeps their data. The caller then edits the file; until
 // it has, calling this again finishes or repeats the removal.
