@@ -150,7 +150,7 @@ Fallible<int> change_certificates(const VerbCall& call, Deployment& deployment, 
     }
   }
   KZ_TRY(const ClusterCertificates facts, gather_certificates(deployment));
-  const CertificatePlan plan = plan_certificates(deployment.spec(), facts, options);
+  KZ_TRY(const CertificatePlan plan, plan_live_certificates(deployment, facts, options));
   if (plan.issuer_host.empty()) KZ_RETURN_IF_ERROR(deployment.require_all_hosts());
   KZ_RETURN_IF_ERROR(reject_problems(call.frontend, plan.findings));
   if (!plan.unlisted.empty()) {

@@ -45,7 +45,7 @@ Fallible<ClusterFacts> gather_facts_and_binaries(Deployment& deployment) {
 
 Fallible<void> add_certificate_plan(Deployment& deployment, Plan& plan) {
   KZ_TRY(const ClusterCertificates certificates, gather_certificates(deployment));
-  plan.certificates = plan_certificates(deployment.spec(), certificates);
+  KZ_TRY(plan.certificates, plan_live_certificates(deployment, certificates));
   append_findings(plan.findings, std::exchange(plan.certificates.findings, {}));
   return {};
 }

@@ -83,6 +83,21 @@ Fallible<ClusterCertificates> gather_certificates(Deployment& deployment) {
   return deployment.call_all(deployment.reachable(), GatherCertificates{});
 }
 
+Fallible<CertificatePlan> plan_live_certificates(Deployment& deployment, const ClusterCertificates& certificates,
+                                                 const CertificateOptions& options) {
+  CertificatePlan plan = plan_certificates(deployment.spec(), certificates, options);
+  for (const CertificateIssue& issue : plan.issues) {
+    const std::optional<HostCertificate>& old = certificates.at(issue.host).certificate;
+    if (!old || std::ranges::count(old->names, certificate_names(deployment.host(issue.host)).front()) > 0) continue;
+    KZ_TRY(const HostFacts host, deployment.call(issue.host, GatherFacts{.resolve_names = false}));
+    if (!host.broker.running() && !host.zookeeper.running()) continue;
+    plan.findings.push_back({cmd::Level::kProblem, issue.host,
+                             "in a secure cluster, address cannot change while the host's servers are running",
+                             "restore the old address, or run `kz deploy stop` and then `kz deploy apply`"});
+  }
+  return plan;
+}
+
 Fallible<void> run_certificate_plan(Deployment& deployment, CertificatePlan plan,
                                     const OnTrustChange& on_trust_change) {
   // cluster.toml pins the trusted CAs by their fingerprints. If it has none yet, the planner has taken the CAs that the

@@ -34,4 +34,9 @@ Fallible<std::string> create_user(Deployment& deployment, const std::string& use
 // it created the user. The hosts must be locked, and the brokers must be running.
 Fallible<bool> ensure_admin(Deployment& deployment);
 
+// Calls plan_certificates(). Adds a problem for each host that gets a certificate for a new address while a server runs
+// on it: the server would load it at once, while everyone still connects to the old address.
+Fallible<CertificatePlan> plan_live_certificates(Deployment& deployment, const ClusterCertificates& certificates,
+                                                 const CertificateOptions& options = {});
+
 }  // namespace kz::deploy
