@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <set>
 #include <utility>
 
 #include "core/base/result.h"
@@ -69,6 +71,28 @@ void reconcile_topic(MetadataSnapshot& snapshot, const std::string& name, const 
   snapshot.cancel_deletion(name);
 }
 
+// Takes the brokers that have left the cluster out of the assignments that the logs have not corrected.
+void drop_removed_brokers(MetadataSnapshot& snapshot, const std::map<BrokerId, ListPartitionLogs::Response>& logs,
+                          LogDifferences& out) {
+  const auto is_removed = [&logs](BrokerId id) { return !logs.contains(id); };
+  std::set<std::string> names;
+  for (const auto& [tp, replicas] : snapshot.replicas()) {
+    if (std::ranges::any_of(replicas, is_removed)) names.insert(tp.topic);
+  }
+
+  for (const std::string& name : names) {
+    zkdata::TopicNode node = *snapshot.topic(name);
+    for (auto& [partition, assignment] : node.partitions) {
+      std::vector<BrokerId> kept = assignment.replicas;
+      if (std::erase_if(kept, is_removed) == 0) continue;
+      if (kept.empty()) kept.push_back(logs.begin()->first);
+      assignment = {kept, {}, {}};
+      out.moved.push_back(TopicPartition{name, partition}.text());
+    }
+    snapshot.set_topic(name, node, {});
+  }
+}
+
 }  // namespace
 
 Fallible<LogDifferences> reconcile_logs(MetadataSnapshot& snapshot,
@@ -76,6 +100,7 @@ Fallible<LogDifferences> reconcile_logs(MetadataSnapshot& snapshot,
   KZ_TRY(auto topics, group_by_topic(logs));
   LogDifferences out;
   for (const auto& [name, topic] : topics) reconcile_topic(snapshot, name, topic, out);
+  if (!logs.empty()) drop_removed_brokers(snapshot, logs, out);
   for (const auto& [tp, replicas] : snapshot.replicas()) {
     const std::vector<BrokerId>& holders = topics[tp.topic].holders[tp.partition];
     if (holders.size() < replicas.size()) (holders.empty() ? out.lost : out.partly_lost).push_back(tp.text());

@@ -41,7 +41,6 @@ class Restore {
 
   Fallible<void> run(const RunOptions& options) && {
     KZ_RETURN_IF_ERROR(check_stopped());
-    KZ_RETURN_IF_ERROR(check_brokers());
     KZ_RETURN_IF_ERROR(check_hosts_for_restore());
     if (!options.accept_older_file) KZ_RETURN_IF_ERROR(check_file_is_current());
     KZ_RETURN_IF_ERROR(select_keys());
@@ -76,13 +75,17 @@ class Restore {
     return {};
   }
 
-  Fallible<void> check_brokers() const {
+  // The logs show where the replicas of a removed broker have gone. Without any log, the ids in the file are wrong.
+  Fallible<void> check_brokers(bool has_logs) const {
     std::set<BrokerId> missing;
     for (const auto& [tp, replicas] : snapshot_.replicas()) missing.insert(replicas.begin(), replicas.end());
     for (const HostSpec* host : hosts_with(spec_, Role::kBroker)) missing.erase(host->broker->id);
     if (missing.empty()) return {};
-    return failure(fmt::format("the backup has replicas on broker {}, which the file lacks", fmt::join(missing, ", ")),
-                   "give the hosts the broker ids of the backup's cluster.toml");
+    const std::string what =
+        fmt::format("the backup has replicas on broker {}, which the file lacks", fmt::join(missing, ", "));
+    if (!has_logs) return failure(what, "give the hosts the broker ids of the backup's cluster.toml");
+    warn(what, "the other brokers take its place. If it has not been removed or lost, add its host to the file first");
+    return {};
   }
 
   // The checks of `apply`, on the hosts as they will be.
@@ -127,6 +130,8 @@ class Restore {
     KZ_TRY(auto listed, deployment_.call_all(deployment_.reachable(Role::kBroker), ListPartitionLogs{}));
     std::map<BrokerId, ListPartitionLogs::Response> logs;
     for (auto& [host, directories] : listed) logs[deployment_.host(host).broker->id] = std::move(directories);
+    const bool has_logs = std::ranges::any_of(logs, [](const auto& entry) { return !entry.second.empty(); });
+    KZ_RETURN_IF_ERROR(check_brokers(has_logs));
     KZ_TRY(const LogDifferences differences, reconcile_logs(snapshot_, logs));
     if (!differences.lost.empty()) {
       warn("no broker has the records of " + partition_sample(differences.lost),
