@@ -170,6 +170,13 @@ def test_a_host_cannot_write_into_the_client_file(secure):
     assert not (secure.dir / "second.properties").exists()
 
 
+def test_a_running_host_gets_no_certificate_for_another_address(secure):
+    certificate = (secure.tls / "host.pem").read_text()
+    with edited(secure.file, lambda text: text.replace("[hosts.node2]\n", '[hosts.node2]\naddress = "127.0.0.2"\n')):
+        assert "address cannot change" in secure.deploy("certs", "renew", check=1).stdout
+    assert (secure.tls / "host.pem").read_text() == certificate
+
+
 def test_a_host_cannot_plant_a_ca(secure, tmp_path):
     kzlib.run(
         "openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-set_serial", 2,
@@ -240,8 +247,29 @@ def test_restart_kills_a_broker_that_hangs(kz, tmp_path, count):
         cluster.create_topic("t")
         hung = cluster.status()["servers"][-1]
         kzlib.freeze(hung["pid"])
-        cluster.deploy("restart", "--host", hung["host"], "--role", "broker", "--kill", "--yes")
+        unchecked = ["--accept-outage"] if count == 1 else []  # no other broker can say that the stop is safe
+        cluster.deploy("restart", "--host", hung["host"], "--role", "broker", "--kill", "--yes", *unchecked)
         assert cluster.pids()[hung["host"], "broker"] != hung["pid"]
+
+
+def test_a_host_that_cannot_be_locked_is_removed_and_an_earlier_backup_is_restored(kz, tmp_path):
+    with contextlib.closing(PseudoCluster(kz, tmp_path, 1)) as cluster:
+        cluster.add_host(2, zookeeper=False)
+        cluster.deploy("apply")
+        cluster.create_topic("t", "--replica-assignment", "2:1")
+        cluster.deploy("backup", tmp_path / "backup")
+        cluster.deploy("stop", "--host", "node2", "--yes")
+        lock = tmp_path / "hosts/node2/kz/lock"
+        lock.unlink()
+        lock.mkdir()  # fails like a read-only file system, also for root
+        cluster.add_host(3, zookeeper=False)
+        assert "node2: cannot create" in cluster.deploy("apply", "--yes", check=1).stderr
+        cluster.deploy("remove", "node2", "--yes")
+
+        cluster.deploy("stop", "--yes")
+        assert "broker 2, which the file lacks" in cluster.deploy("restore", tmp_path / "backup", "--yes").stdout
+        assert sorted(cluster.replicas("t")) == [1, 3]
+    shutil.rmtree(tmp_path / "hosts")
 
 
 def test_a_live_host_is_replaced(kz, tmp_path):

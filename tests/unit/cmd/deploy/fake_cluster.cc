@@ -87,6 +87,7 @@ class FakeCluster::FakeAgent final : public Agent {
   }
 
   Fallible<Done> handle(const LockHost& request) {
+    if (host_.read_only) return failure(name_ + ": read-only file system", "", Errc::kUnreachable);
     if (!host_.lock_owner.empty()) return failure(name_ + ": locked by " + host_.lock_owner, "", Errc::kLocked);
     host_.lock_owner = request.owner;
     locked_ = true;
@@ -204,7 +205,8 @@ class FakeCluster::FakeAgent final : public Agent {
   }
 
   ZooKeeperState handle(const QueryZooKeeper&) {
-    return {host_.zookeeper_responds ? cluster_.zookeeper_mode(name_) : "", 7};
+    if (!host_.zookeeper_responds || !host_.servers.at(Role::kZooKeeper).started) return {};
+    return {cluster_.zookeeper_mode(name_), 7, true};
   }
 
   Fallible<KafkaState> handle(const QueryKafka&) {

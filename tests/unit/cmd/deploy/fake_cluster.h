@@ -56,6 +56,7 @@ struct FakeHost {
   int32_t id = 0;  // of both servers
   bool reachable = true;
   bool disk_full = false;
+  bool read_only = false;           // the install directory
   bool second_disk_failed = false;  // the broker's second log directory is an empty mount point
   bool listening = false;           // see Listen
   bool reports_broker_data = false;

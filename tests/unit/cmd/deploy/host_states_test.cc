@@ -259,6 +259,34 @@ TEST_CASE("the earlier servers of a removed host are neither started nor uninsta
   CHECK(cluster.take_events().empty());
 }
 
+TEST_CASE("a host with dead disks is replaced without a repair") {
+  Operator cluster;
+  cluster.crash("h3");
+  cluster.hosts.at("h3").reachable = true;
+  for (auto& entry : cluster.hosts.at("h3").disks) entry.second = {};
+  CHECK_MESSAGE(cluster.run("replace h3 h4"), cluster.transcript);
+  CHECK(cluster.run("status"));
+}
+
+TEST_CASE("empty voters do not start while the survivor is unreachable") {
+  Operator cluster;
+  for (const char* host : {"h1", "h2", "h3"}) cluster.crash(host);
+  cluster.take_events();
+  for (const std::string host : {"h2", "h3"}) {
+    cluster.hosts.at(host).reachable = true;
+    cluster.hosts.at(host).disks.at(Role::kZooKeeper) = {};
+    for (const std::string verb : {"apply", "start"}) {
+      CHECK(!cluster.run(verb + " --new-disk=h2,h3"));
+      CHECK_MESSAGE(cluster.output.contains("have no data and are a quorum"), cluster.transcript);
+    }
+  }
+  CHECK(cluster.take_events("start").empty());
+
+  cluster.hosts.at("h1").reachable = true;
+  for (const char* host : {"h2", "h3"}) cluster.hosts.at(host).disks.at(Role::kZooKeeper).has_data = true;  // the copy
+  CHECK_MESSAGE(cluster.run("apply --new-disk=h2,h3"), cluster.transcript);
+}
+
 TEST_CASE("a running server restarts for a new disk") {
   Operator cluster;
   cluster.hosts.at("h3").disks.at(Role::kBroker) = {};

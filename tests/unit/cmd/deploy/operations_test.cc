@@ -217,6 +217,63 @@ TEST_CASE("a leader that does not respond to the agent does not cause a restart 
   CHECK(cluster.events("restart") == "");
 }
 
+TEST_CASE("an ensemble that the agents cannot see is neither restarted nor stopped") {
+  Installed cluster;
+  for (auto& entry : cluster.hosts) entry.second.zookeeper_responds = false;
+  cluster.set(Role::kZooKeeper, kZooKeeperFaultKey, "99");
+  CHECK(cluster.stop({.hosts = {"h1", "h2"}, .role = Role::kZooKeeper}).contains("cannot check whether"));
+  cluster.run.kill = true;
+  CHECK(cluster.apply().contains("cannot check whether"));
+  cluster.run = {.accept_outage = true};
+  CHECK(cluster.apply().contains("`kz deploy stop --role zookeeper --accept-outage`"));
+  CHECK(cluster.events("restart") == "");
+
+  CHECK(cluster.stop({.role = Role::kZooKeeper}) == "");
+  for (auto& entry : cluster.hosts) entry.second.zookeeper_responds = true;
+  CHECK(cluster.apply() == "");
+}
+
+TEST_CASE("a put-back does not stop a broker that the cluster needs by then") {
+  Installed cluster;
+  cluster.set(Role::kBroker, kFaultKey, kNeverRecovers);
+  cluster.run.stall_timeout_ms = 20'000;
+  cluster.on_event = [&](const std::string& event) {
+    if (event == "restart h2 broker") cluster.server("h3", Role::kBroker).started.reset();
+  };
+  CHECK(cluster.apply().contains("broker 2 on h2 cannot stop because of 1 partition"));
+  CHECK(cluster.events("restart") == "restart h2 broker");
+}
+
+TEST_CASE("a put-back leaves a ZooKeeper server running if it was running") {
+  Installed cluster(1, 1);
+  cluster.set(Role::kZooKeeper, kZooKeeperFaultKey, kNeverRecovers);
+  cluster.set(Role::kZooKeeper, "tickTime", "3000");
+  FakeServer& server = cluster.server("h1", Role::kZooKeeper);
+  server.started->files.at("zoo.cfg") += fmt::format("{}={}\n", kZooKeeperFaultKey, kNeverRecovers);
+  cluster.run.stall_timeout_ms = 20'000;
+  CHECK(cluster.apply().contains("was put back"));
+  CHECK(server.started);
+}
+
+TEST_CASE("a broker on an unreachable host may be running, so stopping the others is checked") {
+  Installed cluster(2, 1);
+  cluster.hosts["h2"].reachable = false;
+  cluster.outage_partitions = 1;
+  CHECK(cluster.stop({.hosts = {"h1"}}).contains("would interrupt"));
+  CHECK(cluster.events() == "");
+}
+
+TEST_CASE("a host with a read-only root is handled like one that is down") {
+  Installed cluster(4, 3);
+  cluster.hosts["h4"].read_only = true;
+  CHECK(cluster.restart({.role = Role::kZooKeeper}).contains("--except h4"));
+  CHECK(cluster.restart({.except = {"h4"}, .role = Role::kZooKeeper}) == "");
+  CHECK(cluster.remove("h4").contains("still registered"));
+  cluster.server("h4", Role::kBroker).started.reset();
+  CHECK(cluster.remove("h4") == "");
+  CHECK(cluster.violated() == "");
+}
+
 TEST_CASE("an outage by design is listed before the first restart, and must be accepted") {
   Installed single(1, 1);
   CHECK(single.restart().contains("--accept-outage"));
@@ -484,7 +541,7 @@ TEST_CASE("a part of the cluster is not stopped if the checks cannot be made") {
 TEST_CASE("ZooKeeper is neither stopped nor destroyed under a broker that is missing from the file") {
   Installed cluster(4, 3);
   cluster.spec.hosts.pop_back();
-  CHECK(cluster.stop().contains("while brokers are running"));
+  CHECK(cluster.stop().contains("would lose its quorum"));
   CHECK(cluster.destroy(true).contains("broker 4 uses this cluster"));
   CHECK(cluster.events() == "");
 }
