@@ -72,7 +72,7 @@ Fallible<Poll> check_broker_stop(const Deployment& deployment, const std::string
   constexpr int64_t kPartitionWeight = int64_t{1} << 42;
   return Poll{false, verdict.blocking_count * kPartitionWeight + verdict.blocking_bytes_behind,
               fmt::format("{} cannot stop because of {}: {}", name, count_text(verdict.blocking_count, "partition"),
-                          verdict.blocking.front())};
+                          join(verdict.blocking, ", "))};
 }
 
 Fallible<void> check_steps(const Deployment& deployment, const std::map<std::string, BeginStep>& steps, Outage accepted,
