@@ -83,11 +83,15 @@ Fallible<bool> ReleaseStore::write_release(const Release& release) const {
     KZ_TRY(const Account account, find_account(release.user));
     directory_mode = {.permissions = 0750, .group = account.gid};
     file_mode = {.permissions = 0640, .group = account.gid};
+    // The group of a user that kz did not create may have members who could not read Apache's files.
+    if (adopted_release(server_)) file_mode = {.permissions = 0400, .owner = account.uid};
   }
   KZ_TRY(bool changed, make_directory(directory, directory_mode));
   if (!release.apache) {
     for (const auto& [name, contents] : release.files) {
-      KZ_TRY(const bool written, write_text(fmt::format("{}/{}", directory, name), contents, file_mode));
+      // Only systemd reads the variables, as root.
+      const FileMode mode = name == kEnvironmentFileName ? FileMode{.permissions = 0600} : file_mode;
+      KZ_TRY(const bool written, write_text(fmt::format("{}/{}", directory, name), contents, mode));
       changed |= written;
     }
     KZ_TRY(const bool linked, replace_link(directory + "/kz", "../../../bin/kz-" + release.binary_sha256));

@@ -33,7 +33,9 @@ Fallible<void> sync_parent_of(const std::string& path) {
 
 // Sets the permissions explicitly, because the umask must not apply.
 bool apply_file_mode(int fd, const FileMode& mode) {
-  return (!mode.group || ::fchown(fd, static_cast<uid_t>(-1), *mode.group) == 0) && ::fchmod(fd, mode.permissions) == 0;
+  return ((!mode.group && !mode.owner) || ::fchown(fd, mode.owner.value_or(static_cast<uid_t>(-1)),
+                                                   mode.group.value_or(static_cast<gid_t>(-1))) == 0) &&
+         ::fchmod(fd, mode.permissions) == 0;
 }
 
 }  // namespace
@@ -122,7 +124,8 @@ Fallible<void> AtomicFile::commit() {
 Fallible<bool> write_text(const std::string& path, std::string_view contents, FileMode mode) {
   struct stat info{};
   if (::lstat(path.c_str(), &info) == 0 && (info.st_mode & 07777) == mode.permissions &&
-      info.st_gid == mode.group.value_or(info.st_gid) && read_text(path, contents.size()) == contents) {
+      info.st_gid == mode.group.value_or(info.st_gid) && info.st_uid == mode.owner.value_or(info.st_uid) &&
+      read_text(path, contents.size()) == contents) {
     return false;
   }
   KZ_TRY(AtomicFile file, AtomicFile::create(path, mode));

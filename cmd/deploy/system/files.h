@@ -25,10 +25,11 @@ bool path_exists(const std::string& path);
 // Returns the sorted names in a directory; none if it cannot be read.
 std::vector<std::string> list_directory(const std::string& path);
 
-// The owner of a new file is always the effective user.
+// The owner of a new file is the effective user, unless `owner` is set.
 struct FileMode {
   mode_t permissions = 0644;
   std::optional<gid_t> group{};
+  std::optional<uid_t> owner{};
 };
 
 // A file that appears under its name only when it is complete and durable. The destructor removes an incomplete one.
