@@ -838,7 +838,7 @@ complete -c kz -n '__fish_seen_subcommand_from deploy' -l user -r -a '(__kz_valu
 complete -c kz -n '__fish_seen_subcommand_from deploy' -l reset-password -d 'Give the user a new password'
 complete -c kz -n '__fish_seen_subcommand_from deploy' -l bootstrap-server -x -a '(__kz_values)' -d 'Log in on this broker\'s host, and discover the other hosts from there'
 complete -c kz -n '__fish_seen_subcommand_from deploy' -l check -d 'Only report what kz cannot honor and what is lost'
-complete -c kz -n '__fish_seen_subcommand_from deploy' -l finish -d 'Raise inter.broker.protocol.version'
+complete -c kz -n '__fish_seen_subcommand_from deploy' -l finish -d 'Raise inter.broker.protocol.version, and move the settings to cluster.toml'
 complete -c kz -n '__fish_seen_subcommand_from deploy' -l apache -d 'Bring Apache\'s servers back, even if there were changes after the migration'
 complete -c kz -n '__fish_seen_subcommand_from deploy' -l name -r -a '(__kz_values)' -d 'The name of the new cluster'
 complete -c kz -n '__fish_seen_subcommand_from deploy' -l secure -d 'Set secure = true: TLS, SCRAM and ACLs'

@@ -8,9 +8,12 @@
 
 #include "cmd/deploy/operations/adopt.h"
 #include "cmd/deploy/operations/migrate.h"
+#include "cmd/deploy/operations/survey.h"
 #include "cmd/deploy/planning/apache_config.h"
+#include "cmd/deploy/planning/preflight.h"
 #include "cmd/deploy/planning/topology.h"
 #include "cmd/deploy/spec_file.h"
+#include "cmd/deploy/spec_settings.h"
 #include "cmd/deploy/transport/connect.h"
 #include "core/base/result.h"
 #include "core/text/host_port.h"
@@ -43,6 +46,19 @@ Fallible<int> run_migration_check(const VerbCall& call, Deployment& deployment) 
           fmt::format("No problems found. To replace the servers, run `{}`.", call.command_line("migrate")));
   }
   return possible ? 0 : 1;
+}
+
+Fallible<void> save_finished_spec(const VerbCall& call, const ClusterSpec& spec, bool dry_run) {
+  const std::string path = call.spec_path(), earlier = path + ".before-finish";
+  KZ_TRY(const ClusterSpec readable, parse_spec_of_file(path, spec_text(spec)));
+  if (dry_run) return reject_only_problems(call.frontend, check_spec(readable));
+  KZ_TRY(const std::string text, read_spec_text(path));
+  KZ_RETURN_IF_ERROR(with_context(storage::posix_fs().write_private(earlier, text), "cannot write " + earlier));
+  KZ_RETURN_IF_ERROR(write_spec_file(path, spec, true));
+  call.frontend.print(
+      fmt::format("{} now has the settings of Apache's files, which are no longer read. Its earlier text is in {}.",
+                  path, earlier));
+  return {};
 }
 
 }  // namespace
@@ -84,7 +100,11 @@ Fallible<int> run_migrate(const VerbCall& call) {
   KZ_TRY(ClusterSpec spec, call.load_valid_spec());
   const std::unique_ptr<Deployment> deployment = call.connect(std::move(spec));
   if (options.has("check")) return run_migration_check(call, *deployment);
-  KZ_RETURN_IF_ERROR((options.has("finish") ? finish_migration : migrate)(*deployment, migration_options(call)));
+  const SaveSpec save = [&call](const ClusterSpec& next, bool dry_run) {
+    return save_finished_spec(call, next, dry_run);
+  };
+  KZ_RETURN_IF_ERROR(options.has("finish") ? finish_migration(*deployment, migration_options(call), check_setting, save)
+                                           : migrate(*deployment, migration_options(call)));
   return 0;
 }
 

@@ -33,8 +33,8 @@ constexpr std::string_view kTopLevelKeys[] = {
     "name", "deploy-id", "cluster-id", "ca-sha256", "kz",   "secure", "certificate-days", "zookeeper-chroot",
     "ssh",  "defaults",  "zookeeper",  "kafka",     "hosts"};
 constexpr std::string_view kSshTableKeys[] = {"user", "port", "options", "sudo"};
-constexpr std::string_view kApacheTableKeys[] = {"config",    "home",        "unit",     "user",
-                                                 "directory", "environment", "overrides"};
+constexpr std::string_view kApacheTableKeys[] = {"config",    "home",        "unit",      "user",
+                                                 "directory", "environment", "overrides", "finished"};
 constexpr std::string_view kMachineKeys[] = {"address", "ssh", "local", "user", "service", "install-dir"};
 constexpr std::string_view kBrokerHostKeys[] = {"broker-id",     "rack",  "log-dirs",     "port",
                                                 "internal-port", "kafka", "apache-broker"};
@@ -372,6 +372,7 @@ class SpecReader {
       reject(*table, entry.key + " needs config, the path of Apache's configuration file");
     ApacheInstall out;
     read(entry_in(table, "config"), out.config, check_apache_path);
+    read(entry_in(table, "finished"), out.finished);
     read(entry_in(table, "home"), out.home, check_apache_path);
     read(entry_in(table, "directory"), out.directory, check_apache_path);
     read(entry_in(table, "unit"), out.unit, check_unit_name);

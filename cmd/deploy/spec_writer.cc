@@ -173,6 +173,7 @@ std::string apache_table_text(const std::string& table, const ApacheInstall& apa
   for (const auto& [key, value] : members) {
     if (!value->empty()) out += fmt::format("{} = {}\n", key, toml_string(*value));
   }
+  if (apache.finished) out += "finished = true\n";
   return out + toml_assignments(apache.environment, "environment.") + toml_assignments(apache.overrides, "overrides.");
 }
 

@@ -286,6 +286,22 @@ class TestKafka34WithSystemdUnits:
         assert checked.hosts["kafka1"].unit("zookeeper")["ActiveState"] == "active"
         assert checked.jvms("kafka.Kafka") == brokers
 
+    def test_what_kz_would_drop_or_could_not_restore_is_a_problem(self, checked):
+        host = checked.hosts["kafka1"]
+
+        def problems():
+            return " ".join(checked.deploy("migrate", "--check", "--host", "kafka1", check=1).output.split())
+
+        host.write("/etc/systemd/system/kafka.service.d/limit.conf", "[Service]\nMemoryMax=4G\n")
+        host.sh("systemctl daemon-reload")
+        path = re.search(r"would not have MemoryMax=.* directives in (\S+),", problems())[1]
+        host.write(path, "[Service]\nMemoryMax=4G\n")
+        host.sh(f"touch {apache.KAFKA_HOME}/bin/kafka-run-class.sh.before-kz")
+        assert "make uninstall" in problems()
+        host.sh(f"rm {apache.KAFKA_HOME}/bin/*.before-kz")
+        checked.deploy("migrate", "--check", "--host", "kafka1")
+        host.sh("rm -r /etc/systemd/system/kafka.service.d; systemctl daemon-reload")
+
     def test_a_broker_that_fails_the_canary_is_put_back(self, checked):
         """The limit rejects the canary's record, and is overridden for the load's topic."""
         client = checked.operator.dir / "client.properties"
@@ -378,10 +394,12 @@ def test_a_stopped_cluster_is_migrated_and_then_needs_nothing_of_apache(binary):
         edited.sh(f"ln -s {apache.ZOOKEEPER_HOME}/data /srv/zookeeper")
         assert "still uses /srv/zookeeper" in cluster.deploy("migrate", "--finish", check=1).output
         edited.sh(f"rm /srv/zookeeper; mv {apache.ZOOKEEPER_HOME}/data /srv/zookeeper")
-        assert "You can now remove Apache's" in cluster.deploy("migrate", "--finish", "--yes").output
         cluster.deploy("stop", "--host", "kafka3", "--role", "broker", "--yes")
-        stopped = cluster.deploy("migrate", "--finish", "--yes").output
-        assert "dynamic settings are unknown" in stopped
+        assert "dynamic settings are unknown" in cluster.deploy("migrate", "--finish", "--yes", check=1).output
+        cluster.deploy("start")
+        assert "You can now remove Apache's" in cluster.deploy("migrate", "--finish", "--yes").output
+        assert '"min.insync.replicas" = 2' in cluster.operator.file.read_text()
+        assert not edited.sh("find /opt/kz/*/*/{from-apache,releases} -type f -perm /077")
         for host in cluster.hosts:
             host.sh(
                 f"rm -r {apache.KAFKA_HOME} {apache.ZOOKEEPER_HOME} /etc/systemd/system/{{kafka,zookeeper}}.service*"

@@ -40,6 +40,11 @@ Fallible<ApachePaths> copy_apache_files(AgentSession& session, const CopyApacheF
     return failure(std::string("the ") + role_name(request.role) + " was not adopted from Apache");
   KZ_TRY(const Account account, find_account(install->user));
   const std::string copies = apache_copies_dir(host, request.role);
+  const auto write_copy = [&](const std::string& path, const std::string& content) -> Fallible<void> {
+    KZ_RETURN_IF_ERROR(make_directory(storage::parent_directory(copies + path)));
+    KZ_RETURN_IF_ERROR(write_text(copies + path, content, {.permissions = 0600, .owner = account.uid}));
+    return {};
+  };
   ApachePaths found;
   const auto is_apaches = [install](const std::string& path) { return is_in_apache_install(*install, path); };
   std::ranges::copy_if(request.fixed_paths, std::back_inserter(found.still_used), is_apaches);
@@ -53,12 +58,11 @@ Fallible<ApachePaths> copy_apache_files(AgentSession& session, const CopyApacheF
       continue;
     }
     found.copied.push_back(path);
-    if (request.dry_run) continue;
-    KZ_RETURN_IF_ERROR(make_directory(storage::parent_directory(copies + path)));
-    KZ_RETURN_IF_ERROR(write_text(copies + path, *content, {.permissions = 0640, .group = account.gid}));
+    if (!request.dry_run) KZ_RETURN_IF_ERROR(write_copy(path, *content));
   }
-  if (!request.dry_run)
-    KZ_RETURN_IF_ERROR(save_apache_server(host, describe_apache_server(host, request.role, *install)));
+  if (request.dry_run) return found;
+  KZ_RETURN_IF_ERROR(write_copy(install->config, request.config));
+  KZ_RETURN_IF_ERROR(save_apache_server(host, describe_apache_server(host, request.role, *install)));
   return found;
 }
 

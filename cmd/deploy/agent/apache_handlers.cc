@@ -16,11 +16,14 @@
 #include "cmd/deploy/agent/apache_process.h"
 #include "cmd/deploy/agent/daemon_service.h"
 #include "cmd/deploy/agent/systemd.h"
+#include "cmd/deploy/model/layout.h"
 #include "cmd/deploy/planning/apache_config.h"
+#include "cmd/deploy/planning/migration.h"
 #include "cmd/deploy/planning/render.h"
 #include "cmd/deploy/planning/topology.h"
 #include "cmd/deploy/system/files.h"
 #include "core/base/result.h"
+#include "core/text/join.h"
 #include "core/text/text.h"
 
 namespace kz::deploy {
@@ -128,6 +131,20 @@ Fallible<cmd::Findings> check_replacement(AgentSession& session, const CheckRepl
                         "disable it before the next reboot"});
   }
   if (install->unit.empty()) return findings;
+
+  const std::string drop_in_dir = "/etc/systemd/system/" + unit_name(session.cluster.name, session.host, role) + ".d/";
+  std::string drop_ins;
+  for (const std::string& name : list_directory(drop_in_dir)) {
+    if (name.ends_with(".conf") && !request.release.unit.empty())
+      drop_ins += read_text(drop_in_dir + name).value_or("") + "\n";
+  }
+  KZ_TRY(const std::string unit, systemctl({"cat", "--", install->unit}));
+  if (const auto dropped = dropped_directives(session.host, *install, unit, request.release.unit, drop_ins);
+      !dropped.empty()) {
+    findings.push_back({cmd::Level::kProblem, install->unit, "kz's unit would not have " + join(dropped, ", "),
+                        "set these directives in " + drop_in_dir + "local.conf, or remove them from Apache's unit"});
+  }
+
   // systemd enforces BindsTo= even for a job that ignores requirements.
   KZ_TRY(const std::string shown, systemctl({"show", "--property=BoundBy", install->unit}));
   if (const std::string bound = setting_or(parse_settings(shown), "BoundBy"); !bound.empty()) {

@@ -415,11 +415,16 @@ Fallible<std::string> unit_of_apache_process(const ApacheProcess& process) {
   // not the server's own unit.
   const std::string group = control_group_of(pid);
   const std::string unit = std::filesystem::path(group).filename();
-  const bool is_system_service = group.starts_with("/system.slice/") && unit.ends_with(".service");
-  if (!systemd_is_running() || !is_system_service || unit == "rc-local.service") return std::string();
+  if (!systemd_is_running() || !unit.ends_with(".service") || unit == "rc-local.service") return std::string();
 
   // A server that was started by hand may be in the group of sshd or cron. Stopping that unit would stop them too.
-  if (has_unrelated_process(group, own)) return std::string();
+  const bool is_main_process = unit_property({.unit = unit}, "MainPID") == std::to_string(pid);
+  if (!is_main_process && has_unrelated_process(group, own)) return std::string();
+  if (group.contains("/user@")) {
+    return failure(fmt::format("the user unit {} runs Apache's {}, and kz deploy manages only system units", unit,
+                               role_name(process.command.role)),
+                   "run the server with a system unit or with Apache's start script");
+  }
   return unit;
 }
 
@@ -449,13 +454,31 @@ std::string apache_start_script(Role role, const std::string& home) {
           ? std::vector<std::string>{"kafka-server-start.sh", "kafka-server-start"}
           : std::vector<std::string>{"zkServer.sh", "zookeeper-server-start.sh", "zookeeper-server-start"};
   for (const std::string& name : names) {
-    // kz's `make install` takes the script's name and keeps Apache's script as NAME.before-kz, so try that first.
-    for (const char* suffix : {".before-kz", ""}) {
-      std::string path = fmt::format("{}/bin/{}{}", home, name, suffix);
-      if (!home.empty() && ::access(path.c_str(), X_OK) == 0) return path;
-    }
+    std::string path = fmt::format("{}/bin/{}", home, name);
+    if (!home.empty() && ::access(path.c_str(), X_OK) == 0) return path;
   }
   return {};
+}
+
+Fallible<void> check_apache_can_start(Role role, const ApacheInstall& install) {
+  // Even the scripts that `make install` has kept would run kz, because they call the others by name.
+  const auto is_kept = [](const std::string& name) { return name.ends_with(".before-kz"); };
+  if (!install.home.empty() && std::ranges::any_of(list_directory(install.home + "/bin"), is_kept)) {
+    return failure(fmt::format("kz's scripts have replaced Apache's in {}/bin", install.home),
+                   "restore them with `make uninstall`");
+  }
+  if (!install.unit.empty()) {
+    if (unit_property(install, "LoadState") == "loaded") return {};
+    return failure(fmt::format("systemd cannot load {}", install.unit),
+                   "restore it, or correct `unit` in cluster.toml");
+  }
+  if (apache_start_script(role, install.home).empty()) {
+    return failure(fmt::format("{}/bin has no start script for Apache's {}", install.home, role_name(role)),
+                   "restore Apache's installation, or correct `home` in cluster.toml");
+  }
+  Settings settings = parse_settings(read_apache_config(install).value_or(""));
+  for (const auto& [key, value] : install.overrides) settings[key] = value;
+  return check_no_variables(settings);
 }
 
 }  // namespace kz::deploy

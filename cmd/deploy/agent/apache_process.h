@@ -42,6 +42,9 @@ std::optional<std::string> read_apache_config(const ApacheInstall& install);
 // Returns the script in `home` that starts a server, or an empty string.
 std::string apache_start_script(Role role, const std::string& home);
 
+// Fails if kz deploy could not start Apache's server as it was started before.
+Fallible<void> check_apache_can_start(Role role, const ApacheInstall& install);
+
 // The system properties of a kz server with these variables and this working directory. It reads files, so call it
 // with the permissions of the server's user.
 Fallible<zk::SystemProperties> server_system_properties(const Variables& variables, const std::string& directory);

@@ -173,17 +173,15 @@ class ApacheService final : public Service {
   Fallible<void> save_launch(const ApacheProcess& process) {
     KZ_TRY(const ApacheServer running, inspect_apache_process(process));
     launch_ = running.launch;
-    if (install_.unit.empty())
-      KZ_RETURN_IF_ERROR(start_program(running.launch));  // never stop what cannot be started again
+    // Never stop what cannot be started again.
+    KZ_RETURN_IF_ERROR(check_apache_can_start(server_.role, install_));
+    if (install_.unit.empty()) KZ_RETURN_IF_ERROR(start_program(running.launch));
     return save_apache_server(server_.host, running);
   }
 
   Fallible<Program> start_program(const ApacheLaunch& saved) const {
+    KZ_RETURN_IF_ERROR(check_apache_can_start(server_.role, install_));
     const std::string script = apache_start_script(server_.role, install_.home);
-    if (script.empty()) {
-      return failure(fmt::format("{}/bin has no start script for Apache's {}", install_.home, role_name(server_.role)),
-                     "restore Apache's installation, or correct `home` in cluster.toml");
-    }
     const auto variables = with_secrets(install_.environment, saved.environment);
     const auto overrides = with_secrets(install_.overrides, saved.overrides);
     if (!variables || !overrides) {
@@ -229,8 +227,10 @@ std::unique_ptr<Service> make_apache_service(const LocalServer& server, const Ap
 
 Fallible<void> save_apache_server(const HostSpec& host, const ApacheServer& server) {
   KZ_RETURN_IF_ERROR(make_directory(role_dir(host, server.role)));
-  KZ_RETURN_IF_ERROR(write_text(saved_apache_path(host, server.role),
-                                boost::json::serialize(boost::json::value_from(server)), {.permissions = 0600}));
+  KZ_RETURN_IF_ERROR(write_text(
+      saved_apache_path(host, server.role),
+      boost::json::serialize(boost::json::value_from(ApacheServer{.role = server.role, .launch = server.launch})),
+      {.permissions = 0600}));
   const std::string id = launch_sources_id(server.role, *apache_install(host, server.role));
   KZ_RETURN_IF_ERROR(write_text(saved_apache_path(host, server.role) + ".sources", id, {.permissions = 0600}));
   return {};
@@ -250,7 +250,7 @@ ApacheServer describe_apache_server(const HostSpec& host, Role role, const Apach
   ApacheServer saved = invalid ? ApacheServer() : decode_message<ApacheServer>(json).value_or(ApacheServer());
   saved.role = role;
   if (saved.launch.version.empty()) saved.launch = launch_of_stopped_server(role, install).value_or(saved.launch);
-  if (auto config = read_apache_config(install)) saved.config = std::move(*config);
+  saved.config = read_apache_config(install).value_or("");
   return saved;
 }
 

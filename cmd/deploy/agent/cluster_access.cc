@@ -9,6 +9,7 @@
 #include "cmd/deploy/agent/release_store.h"
 #include "cmd/deploy/planning/apache_config.h"
 #include "cmd/deploy/planning/apache_release.h"
+#include "cmd/deploy/planning/extra_listeners.h"
 #include "cmd/deploy/planning/render.h"
 #include "cmd/deploy/planning/secure_settings.h"
 #include "cmd/deploy/planning/topology.h"
@@ -36,7 +37,7 @@ bool is_tls_failure(const admin::AdminError& error) {
 // The properties include bootstrap.servers.
 Fallible<KafkaAccess> kafka_access(const AgentSession& session) {
   KafkaAccess access;
-  if (is_adopted(session.cluster)) {
+  if (is_adopted(session.cluster) || has_own_listeners(session.host)) {
     KZ_TRY(access, inter_broker_access(session));
   } else if (session.cluster.secure) {
     access.properties = host_client_settings(session.cluster, session.host);

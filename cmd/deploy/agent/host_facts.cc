@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "cmd/deploy/agent/apache_files.h"
+#include "cmd/deploy/agent/apache_process.h"
 #include "cmd/deploy/agent/apache_service.h"
 #include "cmd/deploy/agent/data_directory.h"
 #include "cmd/deploy/agent/host_lock.h"
@@ -69,6 +70,8 @@ Fallible<ServerFacts> gather_server_facts(const AgentSession& session, Role role
     // A migration would silently drop the newer options, which may be those that require authentication.
     if ((!facts.current || facts.current->apache) && is_saved_launch_outdated(host, role, *install))
       facts.apache_launch.version.clear();
+    if (const auto startable = check_apache_can_start(role, *install); !startable)
+      facts.apache_start_error = startable.error().text();
     facts.apache_copies = copied_apache_files(host, role);
     if (facts.previous && facts.previous->apache) facts.previous->version = facts.apache_launch.version;
   }

@@ -52,8 +52,8 @@ struct ApachePaths {
 };
 BOOST_DESCRIBE_STRUCT(ApachePaths, (), (copied, still_used))
 
-// Copies the files among `paths` from Apache's directories to apache_copies_dir(). Also saves the configuration of
-// Apache's server, which applies once the original is gone. Requires LockHost.
+// Copies the files among `paths` from Apache's directories to apache_copies_dir(). Also writes `config` to
+// the place of the copy of Apache's configuration file. Requires LockHost.
 struct CopyApacheFiles {
   static constexpr const char* kName = "copy-apache-files";
   using Response = ApachePaths;
@@ -61,8 +61,9 @@ struct CopyApacheFiles {
   std::vector<std::string> paths{};
   std::vector<std::string> fixed_paths{};  // are only checked, because kz cannot change where they are named
   bool dry_run = false;
+  std::string config{};
 };
-BOOST_DESCRIBE_STRUCT(CopyApacheFiles, (), (role, paths, fixed_paths, dry_run))
+BOOST_DESCRIBE_STRUCT(CopyApacheFiles, (), (role, paths, fixed_paths, dry_run, config))
 
 // Copies what is needed to restore the host's ZooKeeper server, which may be running, to zookeeper_backup_dir(). The
 // copy replaces an earlier one. Requires LockHost.

@@ -55,6 +55,7 @@ struct ServerFacts {
   std::map<std::string, std::string> edited{};
   std::string apache_config{};  // the content of ApacheInstall::config
   ApacheLaunch apache_launch{};
+  std::optional<std::string> apache_start_error{};  // why kz deploy could not start Apache's server now
   std::vector<DataDirFacts> dirs{};
   std::vector<PortFacts> ports{};
   std::optional<Release> undone{};  // the release that was rolled back, if that was the last change of the server
@@ -64,7 +65,7 @@ struct ServerFacts {
 };
 BOOST_DESCRIBE_STRUCT(ServerFacts, (),
                       (current, previous, started, pid, undone_revision, step_running, edited, apache_config,
-                       apache_launch, dirs, ports, undone, apache_copies))
+                       apache_launch, apache_start_error, dirs, ports, undone, apache_copies))
 
 struct HostFacts {
   std::string machine_id{};

@@ -9,7 +9,7 @@
 //   ROLE/current             a link to the release that the next start uses
 //   ROLE/previous            a link to the release that `rollback` restores
 //   ROLE/*.json              the records of the selection, the last step and the running process
-//   ROLE/from-apache/PATH    after `migrate --finish`: the files of Apache's installation that the server uses
+//   ROLE/from-apache/PATH    after `migrate --finish`: the server's own file, and those that it names
 //   ROLE/logs/               the output of a server that systemd does not manage
 //
 // Releases and links are replaced by a rename, so a crash leaves the old or the new version.

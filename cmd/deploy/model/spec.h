@@ -33,6 +33,9 @@ struct ApacheInstall {
   std::string directory{};                           // the working directory
   std::map<std::string, std::string> environment{};  // the variables that Apache's scripts read
   Settings overrides{};                              // a broker's --override arguments
+  // After `migrate --finish`, Apache's server never runs again, and `config` is a file of kz deploy. Only planning
+  // uses this, so it is not sent to the hosts.
+  bool finished = false;
 };
 BOOST_DESCRIBE_STRUCT(ApacheInstall, (), (config, home, unit, user, directory, environment, overrides))
 

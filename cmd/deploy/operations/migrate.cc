@@ -223,7 +223,7 @@ Fallible<cmd::Findings> take_over_files(Deployment& deployment, ClusterFacts& fa
   for (const ServerName& server : ServerFilter{}.servers(deployment.spec())) {
     const HostSpec& host = deployment.host(server.host);
     const ApacheInstall* install = apache_install(host, server.role);
-    if (install == nullptr) continue;
+    if (install == nullptr || install->finished) continue;
     const std::string where = server_label(server.host, server.role);
     if (selects_apache(host, server.role, facts)) {
       findings.push_back({cmd::Level::kWarning, where, "this is still Apache's server", "run `kz deploy migrate`"});
@@ -249,13 +249,14 @@ Fallible<cmd::Findings> take_over_files(Deployment& deployment, ClusterFacts& fa
 
     // The host considers only the paths that lie in Apache's directories. It copies the files among `paths`, and merely
     // checks `fixed_paths`. What it leaves in place comes back as `still_used`.
-    CopyApacheFiles request{.role = server.role, .paths = {paths.begin(), paths.end()}, .dry_run = dry_run};
+    CopyApacheFiles request{
+        .role = server.role, .paths = {paths.begin(), paths.end()}, .dry_run = dry_run, .config = own.apache_config};
     if (server.role == Role::kBroker) request.fixed_paths = dynamic_paths(host, facts);
     const bool unasked =
         server.role == Role::kBroker &&
         !(facts.kafka && std::ranges::count(facts.kafka->brokers, host.broker->id, &BrokerState::id) > 0);
     if (unasked) {
-      findings.push_back({cmd::Level::kWarning, where,
+      findings.push_back({cmd::Level::kProblem, where,
                           "the broker does not respond, so its dynamic settings are unknown",
                           "they may name a key store in Apache's installation: start the broker, and run this again"});
     }
@@ -352,7 +353,8 @@ Fallible<void> migrate(Deployment& deployment, const MigrationOptions& options) 
   return report_implementations(deployment);
 }
 
-Fallible<void> finish_migration(Deployment& deployment, const MigrationOptions& options) {
+Fallible<void> finish_migration(Deployment& deployment, const MigrationOptions& options, SettingCheck is_valid,
+                                const SaveSpec& save) {
   const ClusterSpec& spec = deployment.spec();
   Frontend& frontend = deployment.frontend();
   // This needs no claim_hosts(), because migrate() calls that before it replaces the first broker.
@@ -363,16 +365,20 @@ Fallible<void> finish_migration(Deployment& deployment, const MigrationOptions& 
 
   // A dry run finds the files that must be copied out of Apache's directories. The new releases use those copies.
   // kKzOnly gives them kz's highest protocol version. A ZooKeeper server that is still Apache's is left as it is.
+  KZ_RETURN_IF_ERROR(wanted_releases(spec, facts, Implementation::kKz));  // all of Apache's files are still readable
   KZ_TRY(const cmd::Findings files, take_over_files(deployment, facts, true));
-  frontend.print_findings(files);
-  KZ_TRY(Targets targets, wanted_releases(spec, facts, Implementation::kKzOnly));
+  KZ_RETURN_IF_ERROR(reject_problems(frontend, files));
+  KZ_TRY(FinishedMigration next, finished_migration(spec, facts, is_valid));
+  const bool changes_spec = spec_fingerprint(next.spec) != spec_fingerprint(spec);
+  if (changes_spec) KZ_RETURN_IF_ERROR(save(next.spec, true));
+  KZ_TRY(Targets targets, wanted_releases(next.spec, next.facts, Implementation::kKzOnly));
   std::erase_if(targets, [&](const auto& entry) {
     return selects_apache(deployment.host(entry.first.host), entry.first.role, facts);
   });
   const Plan plan = plan_changes(spec, facts, targets);
 
   const std::string highest = release_name(release_number(highest_protocol_version()));
-  if (!plan.changes.empty()) {
+  if (changes_spec || !plan.changes.empty()) {
     frontend.print(plan_text(plan));
     KZ_RETURN_IF_ERROR(reject_problems(frontend, plan.findings));
     // The plan also has any edit of the file, and this verb has no --accept-insecure.
@@ -381,16 +387,17 @@ Fallible<void> finish_migration(Deployment& deployment, const MigrationOptions& 
     KZ_RETURN_IF_ERROR(reject_problems(frontend, insecure));
     KZ_RETURN_IF_ERROR(check_outages(deployment, facts, plan, options.run));
     KZ_RETURN_IF_ERROR(frontend.confirm(
-        fmt::format("Finish with protocol version {}? Brokers of an earlier release cannot come back afterwards.",
-                    highest),
+        fmt::format("Finish with protocol version {}? Apache's servers cannot come back afterwards.", highest),
         spec.name));
   }
 
   // The files are really copied only now, after the confirmation and before the restarts that need them.
-  KZ_RETURN_IF_ERROR(take_over_files(deployment, facts, false));
+  KZ_RETURN_IF_ERROR(take_over_files(deployment, next.facts, false));
   KZ_RETURN_IF_ERROR(run_plan(deployment, facts, plan, options.run));
+  // This comes last, so that an interrupted run starts again from Apache's files.
+  if (changes_spec) KZ_RETURN_IF_ERROR(save(next.spec, false));
   frontend.print(fmt::format("The brokers speak protocol version {}, the highest that kz supports.", highest));
-  if (std::ranges::count(files, cmd::Level::kWarning, &cmd::Finding::level) == 0)
+  if (changes_spec && std::ranges::count(files, cmd::Level::kWarning, &cmd::Finding::level) == 0)
     frontend.print("You can now remove Apache's installation and Java. Keep the servers' users and data directories.");
   return {};
 }

@@ -1,10 +1,12 @@
 // Replaces the servers of an adopted cluster with kz, and brings Apache's back. Both are rolling restarts on the same
 // data, and both continue where an interrupted run has stopped.
 #pragma once
+#include <functional>
 #include <string>
 
 #include "cmd/deploy/operations/lifecycle.h"
 #include "cmd/deploy/operations/run_plan.h"
+#include "cmd/deploy/planning/apache_release.h"
 
 namespace kz::deploy {
 
@@ -22,8 +24,12 @@ Fallible<cmd::Findings> find_migration_obstacles(Deployment& deployment, const M
 // a record is put back. After the cluster's first broker, it asks whether to go on.
 Fallible<void> migrate(Deployment& deployment, const MigrationOptions& options);
 
-// Raises inter.broker.protocol.version to the highest that kz supports. Apache's brokers cannot return afterwards.
-Fallible<void> finish_migration(Deployment& deployment, const MigrationOptions& options);
+// Raises inter.broker.protocol.version to the highest that kz supports, and moves the settings to the spec; see
+// finished_migration(). Apache's servers cannot return afterwards. `save` gets the new spec before any change with
+// `dry_run` set, and again at the end.
+using SaveSpec = std::function<Fallible<void>(const ClusterSpec& spec, bool dry_run)>;
+Fallible<void> finish_migration(Deployment& deployment, const MigrationOptions& options, SettingCheck is_valid,
+                                const SaveSpec& save);
 
 // Brings Apache's servers back, whatever has changed since the migration.
 Fallible<void> return_to_apache(Deployment& deployment, const MigrationOptions& options);

@@ -11,6 +11,7 @@
 #include "core/base/result.h"
 #include "core/config/kafka_config.h"
 #include "core/config/legacy_listeners.h"
+#include "core/config/variables.h"
 #include "core/text/number.h"
 #include "core/text/text.h"
 
@@ -60,6 +61,18 @@ Settings apache_settings(Role role, const std::string& config_text, const Apache
   if (release_number(launch.version) < 300) config::add_legacy_listeners(settings);
   std::erase_if(settings, [](const auto& entry) { return config::is_legacy_listener_key(entry.first); });
   return settings;
+}
+
+Fallible<void> check_no_variables(const Settings& settings) {
+  for (const auto& [key, value] : settings) {
+    for (auto found = config::first_variable(value); found; found = config::first_variable(found->after)) {
+      const std::string provider = setting_or(settings, fmt::format("config.providers.{}.class", found->provider));
+      if (!provider.ends_with(".EnvVarConfigProvider")) continue;
+      return failure(fmt::format("{} needs the variable {}, which kz deploy does not carry over", key, found->key),
+                     "write the value into the configuration, or use FileConfigProvider");
+    }
+  }
+  return {};
 }
 
 std::string setting_or(const Settings& settings, const std::string& key, std::string_view fallback) {

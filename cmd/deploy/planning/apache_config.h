@@ -21,6 +21,9 @@ std::string release_name(int32_t number);
 // such as `port` and `host.name`, become `listeners` and `advertised.listeners`.
 Settings apache_settings(Role role, const std::string& config_text, const ApacheLaunch& launch);
 
+// Fails if a value comes from a variable of the process through a config provider. kz deploy does not carry these over.
+Fallible<void> check_no_variables(const Settings& settings);
+
 // Returns the trimmed value, or `fallback` if the key is missing.
 std::string setting_or(const Settings& settings, const std::string& key, std::string_view fallback = {});
 // Resolves a path of the configuration against the server's working directory.

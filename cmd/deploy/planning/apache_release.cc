@@ -11,13 +11,13 @@
 #include "cmd/deploy/model/layout.h"
 #include "cmd/deploy/planning/apache_command.h"
 #include "cmd/deploy/planning/apache_config.h"
+#include "cmd/deploy/planning/extra_listeners.h"
 #include "cmd/deploy/planning/render.h"
 #include "cmd/deploy/planning/topology.h"
 #include "core/base/result.h"
-#include "core/config/kafka_config.h"
+#include "core/config/config_table.h"
 #include "core/jmx/agent_option.h"
 #include "core/sasl/kerberos_login.h"
-#include "core/text/host_port.h"
 #include "core/text/join.h"
 #include "core/text/text.h"
 
@@ -34,19 +34,21 @@ const ServerFacts& adopted_facts(const ClusterFacts& facts, const HostSpec& host
 
 Settings adopted_settings(const ClusterFacts& facts, const HostSpec& host, Role role) {
   const ServerFacts& server = adopted_facts(facts, host, role);
+  if (apache_install(host, role)->finished) return parse_settings(server.apache_config);
   return apache_settings(role, server.apache_config, server.apache_launch);
 }
 
-bool knows_all_hosts(const ClusterSpec& spec, const ClusterFacts& facts) {
-  return std::ranges::all_of(spec.hosts, [&](const HostSpec& host) { return facts.hosts.contains(host.name); });
+// Whether a server of this role was adopted, and `migrate --finish` has not covered it yet.
+bool is_migrating(const ClusterSpec& spec, Role role) {
+  return std::ranges::any_of(hosts_with(spec, role), [role](const HostSpec* host) {
+    return apache_install(*host, role) != nullptr && !apache_install(*host, role)->finished;
+  });
 }
 
-// With `facts`, skips the hosts that are unreachable.
-const HostSpec* first_adopted(const ClusterSpec& spec, Role role, const ClusterFacts* facts = nullptr) {
-  for (const HostSpec* host : hosts_with(spec, role)) {
-    if (apache_install(*host, role) != nullptr && (facts == nullptr || facts->hosts.contains(host->name))) return host;
-  }
-  return nullptr;
+std::unexpected<Failure> added_too_early(const HostSpec& host, Role role) {
+  return failure(fmt::format("{}: cannot add a {} before the migration is finished", host.name, role_name(role)),
+                 "leave the server out of cluster.toml, and run `kz deploy migrate` and `kz deploy migrate --finish` "
+                 "first; if a host is dead, run `kz deploy remove` on it before that");
 }
 
 std::string protocol_of_kz(const Release& release) {
@@ -78,11 +80,9 @@ void pin_protocol(const ClusterFacts& facts, const ServerFacts& origin, bool rai
   settings[kProtocolVersionSetting] = std::move(version);
 }
 
-// Whether ZooKeeper servers were added or removed since the adoption.
-bool ensemble_was_changed(const ClusterSpec& spec, const ClusterFacts& facts) {
-  const HostSpec* origin = first_adopted(spec, Role::kZooKeeper, &facts);
-  if (origin == nullptr) return true;
-  const auto ensemble = ensemble_of(adopted_settings(facts, *origin, Role::kZooKeeper));
+// Whether the spec has other ZooKeeper servers than `zoo_cfg`, the file of an adopted one.
+bool ensemble_was_changed(const ClusterSpec& spec, const Settings& zoo_cfg) {
+  const auto ensemble = ensemble_of(zoo_cfg);
   const std::vector<const HostSpec*> members = hosts_with(spec, Role::kZooKeeper);
   const auto is_new = [](const HostSpec* host) { return !host->zookeeper->apache; };
   return std::ranges::any_of(members, is_new) || (ensemble && ensemble->servers.size() > members.size());
@@ -121,57 +121,20 @@ std::string spec_setting_names(const HostSpec& host, Role role) {
   return join(names, ", ");
 }
 
-// Moves the listeners of the origin's file to the address and the port of a new broker.
-Fallible<void> move_listeners(const HostSpec& origin, const HostSpec& host, Settings& settings) {
-  const std::string protocols = setting_or(settings, "listener.security.protocol.map",
-                                           config::find_broker_key("listener.security.protocol.map")->default_value);
-  settings.try_emplace("listeners", config::find_broker_key("listeners")->default_value);
-  for (const char* key : {"listeners", "advertised.listeners"}) {
-    if (!settings.contains(key)) continue;
-    std::vector<std::string> moved;
-    for (kafka::Endpoint& endpoint :
-         config::parse_listeners(settings[key], protocols, false).value_or(std::vector<kafka::Endpoint>())) {
-      if (endpoint.host == origin.address) {
-        endpoint.host = host.address;
-      } else if (!endpoint.host.empty() && endpoint.host != "0.0.0.0" && endpoint.host != "::") {
-        return failure(fmt::format("{}: cannot derive {} from that of {}, which has the address {}", host.name, key,
-                                   origin.name, endpoint.host),
-                       fmt::format("use only the address {} or 0.0.0.0 in the listeners of {}", origin.address,
-                                   origin.broker->apache->config));
-      }
-      const auto port = endpoint.port == origin.broker->port ? host.broker->port : static_cast<uint16_t>(endpoint.port);
-      moved.push_back(endpoint.listener + "://" + host_port_text(endpoint.host, port));
-    }
-    settings[key] = join(moved, ",");
-  }
-  return {};
+// Whether the key belongs to one server, or to the migration, so that a new server must not get its value.
+bool stays_in_own_file(std::string_view key) {
+  constexpr std::string_view kKeys[] = {"advertised.listeners",     "broker.id.generation.enable",
+                                        "clientPortAddress",        "dataLogDir",
+                                        "kz.metrics.host",          "listeners",
+                                        "metricsProvider.httpHost", "admin.serverAddress",
+                                        "reserved.broker.max.id",   "secureClientPortAddress",
+                                        kMessageFormatSetting,      kProtocolVersionSetting};
+  return std::ranges::count(kKeys, key) > 0;
 }
 
-// Gives a new server the origin's JMX exporter, on its own address. The file must exist there under the same path.
-void move_exporter(const HostSpec& origin, const HostSpec& host, const std::string& directory, ApacheLaunch& launch) {
-  for (std::string& option : launch.jvm_options) {
-    auto exporter = jmx::parse_agent_option(option);
-    if (!exporter) continue;
-    if (exporter->address.host == origin.address) exporter->address.host = host.address;
-    exporter->file = absolute_from(directory, exporter->file);
-    option = exporter->text();
-  }
-}
-
-// Gives a new server its own values in place of the origin's.
-void take_own_location(Role role, const Settings& computed, Settings& settings) {
-  const std::vector<std::string> keys =
-      role == Role::kBroker
-          ? std::vector<std::string>{"broker.id", "broker.rack", "log.dir", "log.dirs"}
-          : std::vector<std::string>{"clientPort", "clientPortAddress", "dataDir", "dataLogDir", "peerType"};
-  for (const std::string& key : keys) {
-    settings.erase(key);
-    if (computed.contains(key)) settings.emplace(key, computed.at(key));
-  }
-}
-
-// Keeps the lines of the members that remain, and adds those of the new ones.
-Fallible<void> update_ensemble(const HostSpec& host, const Settings& computed, Settings& settings) {
+// Keeps the lines of the adopted members that remain, and adds those of the new ones.
+Fallible<void> update_ensemble(const ClusterSpec& spec, const HostSpec& host, const Settings& computed,
+                               Settings& settings) {
   if (settings.contains("dynamicConfigFile") || settings.contains("group.1")) {
     return failure(
         host.name + ": kz deploy cannot change the members of an ensemble with a dynamic file or with groups",
@@ -179,6 +142,9 @@ Fallible<void> update_ensemble(const HostSpec& host, const Settings& computed, S
   }
   std::erase_if(settings,
                 [&](const auto& entry) { return is_ensemble_key(entry.first) && !computed.contains(entry.first); });
+  for (const HostSpec* member : hosts_with(spec, Role::kZooKeeper)) {
+    if (!member->zookeeper->apache) settings.erase(fmt::format("server.{}", member->zookeeper->id));
+  }
   for (const auto& [key, value] : computed) {
     if (is_ensemble_key(key) || key == "initLimit" || key == "syncLimit") settings.try_emplace(key, value);
   }
@@ -265,18 +231,111 @@ Fallible<void> check_apache_can_follow(const ClusterSpec& spec, const ClusterFac
                                host.name, spec_setting_names(host, role), role_name(role), install.config),
                    "`kz deploy migrate` starts kz with these settings; or edit that file and run `kz deploy restart`");
   }
-  for (const HostSpec* other : hosts_with(spec, role)) {
-    if (!facts.hosts.contains(other->name)) continue;
-    if (apache_install(*other, role) != nullptr || adopted_facts(facts, *other, role).current) continue;
-    return failure(fmt::format("{}: cannot add a {} while {} runs Apache's", other->name, role_name(role), host.name),
-                   "run `kz deploy migrate` first, and add the host afterwards");
-  }
-  if (ensemble_was_changed(spec, facts)) {
+  if (role == Role::kZooKeeper && ensemble_was_changed(spec, adopted_settings(facts, host, role))) {
     return failure(
         fmt::format("cannot change the members of the ensemble while {} runs Apache's {}", host.name, role_name(role)),
         "run `kz deploy migrate` first");
   }
   return {};
+}
+
+// Removes the settings that cluster.toml can have from `file`, and returns them.
+Settings take_spec_settings(Role role, Settings& file, SettingCheck is_valid) {
+  // kz deploy derives this listener itself for a new broker.
+  const std::string listeners = setting_or(file, "listeners", "PLAINTEXT:");
+  const bool derivable = listeners.starts_with("PLAINTEXT:") && !listeners.contains(',') &&
+                         inter_broker_endpoint(file).value_or(kafka::Endpoint()).security_protocol == "PLAINTEXT";
+  if (role == Role::kBroker && !derivable && !file.contains("security.inter.broker.protocol"))
+    file.try_emplace("inter.broker.listener.name", "PLAINTEXT");
+
+  Settings taken;
+  for (const auto& [key, value] : without_secrets(file)) {
+    const bool selects_listener =
+        is_listener_list_key(key) || key == "inter.broker.listener.name" || key == "security.inter.broker.protocol";
+    if (value == kSecretOnHost || stays_in_own_file(key) || (derivable && selects_listener)) continue;
+    if (is_valid(role, key, value)) taken.insert(file.extract(key));
+  }
+  return taken;
+}
+
+Settings& settings_to_change(HostSpec& host, Role role) {
+  return role == Role::kBroker ? host.broker->settings : host.zookeeper->settings;
+}
+
+// What a server has that a new one may lack: the names of its settings, of its listeners and of its variables.
+std::set<std::string> configured_names(const Release& release) {
+  std::set<std::string> names;
+  const Settings settings = release_settings(release);
+  for (const auto& [key, value] : settings) names.insert(key);
+  for (const std::string& listener : comma_list(setting_or(settings, "listeners")))
+    names.insert("the listener " + upper(listener.substr(0, listener.find(':'))));
+  for (const auto& [name, value] : release.environment) names.insert("$" + name);
+  return names;
+}
+
+// A new server without the retention, the authorizer or a listener of the others would lose data or admit anyone.
+void check_new_server(const ClusterSpec& spec, const ClusterFacts& facts, const std::string& where,
+                      const Release& target, cmd::Findings& findings) {
+  const Role role = target.role;
+  std::optional<std::set<std::string>> missing;
+  Settings masked;
+  const HostSpec* model = nullptr;
+  for (const HostSpec* peer : hosts_with(spec, role)) {
+    if (apache_install(*peer, role) == nullptr || !facts.hosts.contains(peer->name)) continue;
+    const std::optional<Release>& current = adopted_facts(facts, *peer, role).current;
+    if (!current) continue;
+    const std::set<std::string> names = configured_names(*current);
+    if (!missing) missing = names;
+    std::erase_if(*missing, [&](const std::string& name) { return !names.contains(name); });
+    masked = without_secrets(release_settings(*current));
+    model = peer;
+  }
+  if (!missing) return;
+  for (const std::string& name : configured_names(target)) missing->erase(name);
+
+  std::vector<std::string> settings, variables;
+  for (const std::string& name : *missing) {
+    const bool known = role == Role::kZooKeeper || config::find_broker_or_listener_key(name) != nullptr;
+    if (name.starts_with('$')) {
+      variables.push_back(name.substr(1));
+    } else if (name.starts_with("the listener ") || spec_settings(*model, role).contains(name) ||
+               (known && setting_or(masked, name) == kSecretOnHost)) {
+      settings.push_back(name);
+    }
+  }
+  if (!settings.empty()) {
+    findings.push_back({cmd::Level::kProblem, where,
+                        "the new server lacks what all adopted ones have: " + join(settings, ", "),
+                        "set it in the host's table in cluster.toml"});
+  }
+  if (!variables.empty()) {
+    findings.push_back({cmd::Level::kWarning, where,
+                        "the new server runs without these variables of the adopted ones: " + join(variables, ", "),
+                        fmt::format("see {}/environment on {}, and \"Add a host\" in docs/migration.md",
+                                    current_dir(*model, role), model->name)});
+  }
+}
+
+void check_return_to_apache(const ClusterSpec& spec, const ClusterFacts& facts, const HostSpec& host, Role role,
+                            cmd::Findings& findings) {
+  const auto report = [&](cmd::Level level, std::string what, std::string remedy) {
+    findings.push_back({level, server_label(host.name, role), std::move(what), std::move(remedy)});
+  };
+  const ApacheInstall* install = apache_install(host, role);
+  const std::optional<std::string>& start_error = adopted_facts(facts, host, role).apache_start_error;
+  if (install == nullptr || install->finished) {
+    report(cmd::Level::kProblem, "cannot go back to Apache's server after `kz deploy migrate --finish`",
+           "see \"Switch back to Apache\" in docs/migration.md");
+  } else if (start_error) {
+    report(cmd::Level::kProblem, *start_error, "");
+  } else if (role == Role::kZooKeeper && ensemble_was_changed(spec, adopted_settings(facts, host, role))) {
+    report(cmd::Level::kProblem, install->config + " lists other ZooKeeper servers than cluster.toml",
+           "remove the others from that file first");
+  } else if (!spec_settings(host, role).empty()) {
+    report(cmd::Level::kWarning,
+           "Apache's server will run without these settings of cluster.toml: " + spec_setting_names(host, role),
+           "move them to " + install->config + " if it needs them");
+  }
 }
 
 }  // namespace
@@ -289,13 +348,15 @@ std::string apache_protocol_version(const ServerFacts& broker) {
 }
 
 bool is_adopted(const ClusterSpec& spec) {
-  return std::ranges::any_of(kRoles, [&](Role role) { return first_adopted(spec, role) != nullptr; });
+  return std::ranges::any_of(spec.hosts, [](const HostSpec& host) {
+    return (host.broker && host.broker->apache) || (host.zookeeper && host.zookeeper->apache);
+  });
 }
 
 bool selects_apache(const HostSpec& host, Role role, const ClusterFacts& facts) {
   if (!host.has(role) || apache_install(host, role) == nullptr || !facts.hosts.contains(host.name)) return false;
   const std::optional<Release>& current = adopted_facts(facts, host, role).current;
-  return !current || current->apache;
+  return !apache_install(host, role)->finished && (!current || current->apache);
 }
 
 std::vector<std::string> kerberos_credentials(const Release& release) {
@@ -310,67 +371,59 @@ std::vector<std::string> kerberos_credentials(const Release& release) {
 
 Fallible<Release> release_in_adopted_cluster(const ClusterSpec& spec, const ClusterFacts& facts, const HostSpec& host,
                                              Release rendered, Implementation implementation) {
-  for (const Role each : kRoles) {
-    if (first_adopted(spec, each) == nullptr || first_adopted(spec, each, &facts) != nullptr) continue;
-    return failure(fmt::format("no host with an adopted {} is reachable", role_name(each)),
-                   "`kz deploy check` shows why", Errc::kUnreachable);
-  }
   const Role role = rendered.role;
   const ApacheInstall* install = apache_install(host, role);
-  const HostSpec* origin = install != nullptr ? &host : first_adopted(spec, role, &facts);
   if (spec.secure) {
     return failure("secure = true does not apply to a cluster that was adopted from Apache",
                    "remove it; the cluster keeps the security settings of Apache's files");
   }
-  if (origin == nullptr) {
-    return failure(
-        fmt::format("{}: no adopted {} is left whose configuration this one could use", host.name, role_name(role)),
-        "keep one in cluster.toml");
+  if (install == nullptr) {
+    if (is_migrating(spec, role) || is_migrating(spec, Role::kBroker)) return added_too_early(host, role);
+    return sealed(std::move(rendered));
   }
-  const ServerFacts& source = adopted_facts(facts, *origin, role);
+  const ServerFacts& source = adopted_facts(facts, host, role);
+  if (install->finished && (source.apache_config.empty() || source.apache_launch.version.empty())) {
+    return failure(
+        fmt::format("{}: cannot read {} or {}/apache.json", host.name, install->config, role_dir(host, role)),
+        fmt::format("restore them, or delete [hosts.{}.apache-{}] to configure the server only by "
+                    "cluster.toml",
+                    host.name, role_name(role)));
+  }
   if (source.apache_config.empty()) {
-    return failure(fmt::format("{}: cannot read {}", origin->name, apache_install(*origin, role)->config),
+    return failure(fmt::format("{}: cannot read {}", host.name, install->config),
                    "restore the file, or correct `config` in cluster.toml");
   }
-  Settings settings = adopted_settings(facts, *origin, role);
-  if (install != nullptr) KZ_RETURN_IF_ERROR(check_location(host, role, settings));
+  Settings settings = adopted_settings(facts, host, role);
+  for (const auto& [key, value] : spec_settings(host, role)) settings[key] = value;
+  KZ_RETURN_IF_ERROR(check_location(host, role, settings));
 
   const bool unchanged = implementation == Implementation::kUnchanged;
-  if (install != nullptr &&
-      (unchanged ? selects_apache(host, role, facts) : implementation == Implementation::kApache)) {
+  if (unchanged ? selects_apache(host, role, facts) : implementation == Implementation::kApache) {
     if (unchanged) KZ_RETURN_IF_ERROR(check_apache_can_follow(spec, facts, host, role));
     return Release{.id = kApacheReleaseId, .role = role, .apache = *install, .version = source.apache_launch.version};
   }
 
   const Settings computed = release_settings(rendered);
-  const bool new_members = ensemble_was_changed(spec, facts);
-  if (install == nullptr) take_own_location(role, computed, settings);
   if (role == Role::kBroker) {
     if (host.broker->settings.contains(kProtocolVersionSetting)) {
       return failure(
           fmt::format("{}: cluster.toml must not set {} in an adopted cluster", host.name, kProtocolVersionSetting),
           "remove it; `kz deploy migrate --finish` raises the version");
     }
-    if (install == nullptr) KZ_RETURN_IF_ERROR(move_listeners(*origin, host, settings));
-    if (new_members) settings["zookeeper.connect"] = zookeeper_connect(spec);
+    if (!is_migrating(spec, Role::kZooKeeper)) settings["zookeeper.connect"] = zookeeper_connect(spec, settings);
     pin_protocol(facts, source, implementation == Implementation::kKzOnly, settings);
-  } else if (new_members) {
-    KZ_RETURN_IF_ERROR(update_ensemble(host, computed, settings));
+  } else if (ensemble_was_changed(spec, settings)) {
+    KZ_RETURN_IF_ERROR(update_ensemble(spec, host, computed, settings));
   } else if (settings.contains("dynamicConfigFile")) {
     std::erase_if(settings, [](const auto& entry) { return is_ensemble_key(entry.first); });
   }
-  for (const auto& [key, value] : spec_settings(host, role)) settings[key] = value;
   for (const auto& [key, value] : computed) {
     if (key.starts_with("config.providers")) settings.try_emplace(key, value);
   }
 
   ApacheLaunch launch = source.apache_launch;
-  if (install != nullptr) {
-    rendered.user = install->user;
-    if (!make_paths_absolute(install->directory, settings, launch)) rendered.directory = install->directory;
-  } else {
-    move_exporter(*origin, host, apache_install(*origin, role)->directory, launch);
-  }
+  rendered.user = install->user;
+  if (!make_paths_absolute(install->directory, settings, launch)) rendered.directory = install->directory;
   for (const auto& [name, value] : replacement_variables(launch)) rendered.environment[name] = value;
   for (Settings* values : {&settings, &rendered.environment}) {
     for (auto& entry : *values) refer_to_copies(source.apache_copies, apache_copies_dir(host, role), entry.second);
@@ -391,17 +444,45 @@ Fallible<Release> release_in_adopted_cluster(const ClusterSpec& spec, const Clus
   return sealed(std::move(rendered));
 }
 
-void check_return_to_apache(const ClusterSpec& spec, const ClusterFacts& facts, const Targets& targets,
-                            cmd::Findings& findings) {
-  if (!is_adopted(spec) || !knows_all_hosts(spec, facts)) return;
+Fallible<FinishedMigration> finished_migration(const ClusterSpec& spec, const ClusterFacts& facts,
+                                               SettingCheck is_valid) {
+  FinishedMigration next{spec, facts};
+  for (HostSpec& host : next.spec.hosts) {
+    for (const Role role : kRoles) {
+      if (!host.has(role) || !is_migrating(spec, role) || selects_apache(host, role, facts)) continue;
+      std::optional<ApacheInstall>& install = role == Role::kBroker ? host.broker->apache : host.zookeeper->apache;
+      if (!install) return added_too_early(host, role);
+      if (install->finished) continue;
+      HostFacts& found = next.facts.hosts.at(host.name);
+      ServerFacts& server = role == Role::kBroker ? found.broker : found.zookeeper;
+
+      Settings file = adopted_settings(facts, host, role);
+      ApacheLaunch launch = server.apache_launch;
+      make_paths_absolute(install->directory, file, launch);
+      settings_to_change(host, role).merge(take_spec_settings(role, file, is_valid));
+      const std::string text = properties_text(file);
+      server.apache_config = "# The settings in cluster.toml override these. After a change, run `kz deploy apply`." +
+                             text.substr(text.find('\n'));
+      install = ApacheInstall{.config = apache_copies_dir(host, role) + install->config,
+                              .user = install->user,
+                              .directory = install->directory,
+                              .finished = true};
+    }
+  }
+  return next;
+}
+
+void check_adopted_targets(const ClusterSpec& spec, const ClusterFacts& facts, const Targets& targets,
+                           cmd::Findings& findings) {
+  if (!is_adopted(spec)) return;
   const std::string spoken = highest_protocol_of_kz(facts);
   for (const auto& [server, target] : targets) {
     const HostSpec& host = *host_named(spec, server.host);
-    if (selects_apache(host, server.role, facts)) continue;
+    if (!facts.hosts.contains(host.name) || selects_apache(host, server.role, facts)) continue;
+    const ServerFacts& found = adopted_facts(facts, host, server.role);
     const std::string where = server_label(server.host, server.role);
     if (server.role == Role::kBroker) {
-      const std::string version =
-          target.apache ? apache_protocol_version(adopted_facts(facts, host, server.role)) : protocol_of_kz(target);
+      const std::string version = target.apache ? apache_protocol_version(found) : protocol_of_kz(target);
       if (release_number(version) < release_number(spoken)) {
         findings.push_back(
             {cmd::Level::kProblem, where,
@@ -411,16 +492,10 @@ void check_return_to_apache(const ClusterSpec& spec, const ClusterFacts& facts, 
              "Kafka does not support lowering this version"});
       }
     }
-    if (!target.apache) continue;
-    if (ensemble_was_changed(spec, facts)) {
-      findings.push_back({cmd::Level::kProblem, where,
-                          target.apache->config + " lists other ZooKeeper servers than cluster.toml",
-                          "restore the ensemble that was adopted first"});
-    } else if (!spec_settings(host, server.role).empty()) {
-      findings.push_back(
-          {cmd::Level::kWarning, where,
-           "Apache's server will run without these settings of cluster.toml: " + spec_setting_names(host, server.role),
-           "move them to " + target.apache->config + " if it needs them"});
+    if (target.apache) {
+      check_return_to_apache(spec, facts, host, server.role, findings);
+    } else if (apache_install(host, server.role) == nullptr && (!found.current || found.current->apache)) {
+      check_new_server(spec, facts, where, target, findings);
     }
   }
 }
@@ -432,9 +507,15 @@ Fallible<void> check_adopted_removal(const ClusterSpec& spec, const ClusterFacts
     return failure(server + " is Apache's server, which kz did not install",
                    fmt::format("run `kz deploy migrate --host {}` first", host.name));
   }
-  const auto is_adopted_server = [role](const HostSpec* each) { return apache_install(*each, role) != nullptr; };
-  if (is_adopted_server(&host) && std::ranges::count_if(hosts_with(spec, role), is_adopted_server) == 1) {
-    return failure(server + " is the last adopted server of its role, and the others use its configuration");
+  if (!is_migrating(spec, role)) return {};
+  for (const HostSpec* other : hosts_with(spec, role)) {
+    if (other->name != host.name && apache_install(*other, role) == nullptr) return added_too_early(*other, role);
+  }
+  // Until then, zookeeper.connect is that of Apache's files. The brokers already do without a dead server.
+  if (role == Role::kZooKeeper && apache_install(host, role) != nullptr && facts.hosts.contains(host.name) &&
+      adopted_facts(facts, host, role).running()) {
+    return failure("cannot remove " + server + " before the migration is finished",
+                   "run `kz deploy migrate` and `kz deploy migrate --finish` first");
   }
   return {};
 }

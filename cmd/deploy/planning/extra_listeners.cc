@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "cmd/deploy/planning/apache_config.h"
 #include "cmd/deploy/planning/topology.h"
 #include "core/base/failure.h"
 #include "core/config/kafka_config.h"
@@ -61,18 +62,43 @@ Fallible<std::vector<ExtraListener>> parse_extra_listeners(const HostSpec& host)
   return listeners;
 }
 
+Fallible<void> check_own_listeners(const ClusterSpec& spec, const HostSpec& host) {
+  const BrokerSpec& broker = *host.broker;
+  if (spec.secure) return failure("secure = true determines the inter-broker listener", "remove the key that sets it");
+  if (!broker.settings.contains(kBoundListenersKey)) {
+    if (broker.apache) return {};  // they are in its file
+    return failure("cluster.toml selects the inter-broker listener, so kz deploy derives no listeners",
+                   "set kafka.listeners in the host's table, and kafka.advertised.listeners if they differ");
+  }
+  KZ_TRY(const kafka::Endpoint endpoint, inter_broker_endpoint(broker.settings));
+  if (endpoint.port == broker.port) return {};
+  return failure(fmt::format("port is {}, but the inter-broker listener has the port {}", broker.port, endpoint.port),
+                 "use the same port in both");
+}
+
 }  // namespace
+
+bool has_own_listeners(const HostSpec& host) {
+  return host.broker && (host.broker->settings.contains("inter.broker.listener.name") ||
+                         host.broker->settings.contains("security.inter.broker.protocol"));
+}
 
 bool is_listener_list_key(std::string_view key) {
   return key == kBoundListenersKey || key == kAdvertisedListenersKey || key == kListenerProtocolsKey;
 }
 
 std::vector<ExtraListener> extra_listeners(const HostSpec& host) {
-  if (!host.broker) return {};
+  if (!host.broker || has_own_listeners(host)) return {};
   return parse_extra_listeners(host).value_or(std::vector<ExtraListener>());
 }
 
 void append_extra_listeners(const HostSpec& host, Settings& settings) {
+  if (has_own_listeners(host)) {
+    settings.erase(kAdvertisedListenersKey);
+    for (const auto& [key, value] : host.broker->settings) {
+      if (is_listener_list_key(key)) settings[key] = value;
+    }
+  }
   for (const ExtraListener& listener : extra_listeners(host)) {
     settings[kBoundListenersKey] += "," + zkdata::endpoint_url(listener.bound);
     settings[kAdvertisedListenersKey] += "," + zkdata::endpoint_url(listener.advertised);
@@ -82,20 +108,24 @@ void append_extra_listeners(const HostSpec& host, Settings& settings) {
 }
 
 void check_extra_listeners(const ClusterSpec& spec, cmd::Findings& out) {
-  const std::vector<const HostSpec*> brokers = hosts_with(spec, Role::kBroker);
-  const bool adopted =
-      std::ranges::any_of(brokers, [](const HostSpec* host) { return host->broker->apache.has_value(); });
-  for (const HostSpec* host : brokers) {
-    const auto report = [&](const std::string& what, const char* remedy) {
+  for (const HostSpec* host : hosts_with(spec, Role::kBroker)) {
+    const auto report = [&](const std::string& what, const std::string& remedy) {
       if (std::ranges::count(out, what, &cmd::Finding::what) == 0)
         out.push_back({cmd::Level::kProblem, host->name, what, remedy});
     };
-    if (std::ranges::none_of(host->broker->settings,
-                             [](const auto& entry) { return is_listener_list_key(entry.first); }))
+    const std::optional<ApacheInstall>& apache = host->broker->apache;
+    if (has_own_listeners(*host) && (!apache || apache->finished)) {
+      if (const auto valid = check_own_listeners(spec, *host); !valid)
+        report(valid.error().what(), valid.error().remedy);
+      continue;
+    }
+    if (!has_own_listeners(*host) && std::ranges::none_of(host->broker->settings, [](const auto& entry) {
+          return is_listener_list_key(entry.first);
+        }))
       continue;
     const auto listeners = parse_extra_listeners(*host);
-    if (adopted) {
-      report("the listeners of an adopted cluster are those of Apache's files", "change them in server.properties");
+    if (apache) {
+      report("the listeners of adopted brokers are those of Apache's files", "change them in " + apache->config);
     } else if (!listeners) {
       report(listeners.error().text(), "list only the additional listeners, such as listeners = \"EXTERNAL://:9094\"");
     } else if (spec.secure) {

@@ -19,7 +19,12 @@ struct ExtraListener {
 // Whether the key is listeners, advertised.listeners or listener.security.protocol.map.
 bool is_listener_list_key(std::string_view key);
 
-// Empty if the host has no broker, or if check_extra_listeners() rejects the syntax of its keys.
+// Whether the broker's settings select the inter-broker listener. They then have all listeners, and kz deploy adds
+// none.
+bool has_own_listeners(const HostSpec& host);
+
+// Empty if the host has no broker or has its own listeners, or if check_extra_listeners() rejects the syntax of its
+// keys.
 std::vector<ExtraListener> extra_listeners(const HostSpec& host);
 
 // Appends the host's extra listeners to the three keys of `settings`, which have those of kz deploy.

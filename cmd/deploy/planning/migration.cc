@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
+#include <ranges>
 #include <set>
 #include <utility>
 
@@ -139,7 +140,93 @@ int64_t zxid_of_file(std::string_view name, std::string_view prefix) {
   return name.starts_with(prefix) ? leading_integer<int64_t>(name.substr(prefix.size()), 16).value_or(-1) : -1;
 }
 
+// The effects of these directives are read from the running process, or kz's unit has its own way to the same end.
+constexpr std::string_view kCarriedDirectives[] = {"Alias",
+                                                   "Description",
+                                                   "Documentation",
+                                                   "Environment",
+                                                   "EnvironmentFile",
+                                                   "ExecReload",
+                                                   "ExecStart",
+                                                   "ExecStop",
+                                                   "GuessMainPID",
+                                                   "IgnoreSIGPIPE",
+                                                   "KillMode",
+                                                   "KillSignal",
+                                                   "LimitNOFILE",
+                                                   "PIDFile",
+                                                   "RemainAfterExit",
+                                                   "Restart",
+                                                   "RestartSec",
+                                                   "SendSIGKILL",
+                                                   "SourcePath",
+                                                   "StandardError",
+                                                   "StandardOutput",
+                                                   "StartLimitBurst",
+                                                   "StartLimitInterval",
+                                                   "StartLimitIntervalSec",
+                                                   "SuccessExitStatus",
+                                                   "SyslogIdentifier",
+                                                   "TimeoutSec",
+                                                   "TimeoutStartSec",
+                                                   "TimeoutStopSec",
+                                                   "Type",
+                                                   "User",
+                                                   "WantedBy",
+                                                   "WorkingDirectory"};
+
+// Returns the assignments of a unit's files as keys and values. Source: systemd.syntax(7).
+std::vector<std::pair<std::string, std::string>> unit_directives(std::string_view text) {
+  std::vector<std::pair<std::string, std::string>> directives;
+  bool continued = false, skipped = false;
+  for (const auto part : std::views::split(text, '\n')) {
+    const std::string_view line = trim(std::string_view(part));
+    // `systemctl cat` names each file. The first kind applies to kz's unit too, and kz deploy has written the second.
+    if (line.starts_with("# /") && (line.ends_with(".conf") || line.ends_with(".service")))
+      skipped = line.contains("/service.d/") || line.ends_with("/replaced-by-kz.conf");
+    if (skipped || line.starts_with('#') || line.starts_with(';')) continue;
+    const size_t equals = line.find('=');
+    if (continued && !directives.empty()) {
+      directives.back().second += line;
+    } else if (equals != std::string_view::npos) {
+      directives.emplace_back(trim(line.substr(0, equals)), trim(line.substr(equals + 1)));
+    }
+    continued = line.ends_with('\\');
+    if (continued && !directives.empty() && !directives.back().second.empty()) directives.back().second.back() = ' ';
+  }
+  return directives;
+}
+
+// Whether the units are only stages of the boot, or the cluster's own servers.
+bool names_only_known_units(const HostSpec& host, std::string_view units) {
+  return std::ranges::all_of(std::views::split(units, ' '), [&](const auto& part) {
+    const std::string_view unit(part);
+    return unit.empty() || unit.ends_with(".target") || unit.ends_with("zookeeper.service") ||
+           std::ranges::any_of(kRoles, [&](Role role) {
+             return host.has(role) && apache_install(host, role) != nullptr && apache_install(host, role)->unit == unit;
+           });
+  });
+}
+
 }  // namespace
+
+std::vector<std::string> dropped_directives(const HostSpec& host, const ApacheInstall& install,
+                                            std::string_view apache_unit, std::string_view kz_unit,
+                                            std::string_view drop_ins) {
+  const auto own = unit_directives(kz_unit), added = unit_directives(drop_ins);
+  const std::set<std::string_view> dependencies{"After", "Before", "Conflicts", "Requires", "Wants"};
+  std::vector<std::string> dropped;
+  for (const auto& directive : unit_directives(apache_unit)) {
+    const std::string &key = directive.first, &value = directive.second;
+    const bool carried = std::ranges::count(kCarriedDirectives, key) > 0 || (key == "Group" && value == install.user) ||
+                         (dependencies.contains(key) && names_only_known_units(host, value)) ||
+                         std::ranges::count(own, directive) > 0 ||
+                         std::ranges::any_of(added, [&key](const auto& each) { return each.first == key; });
+    // The values may contain secrets.
+    if (!carried && std::ranges::count(dropped, key + "=") == 0) dropped.push_back(key + "=");
+  }
+  return dropped;
+}
 
 cmd::Findings check_migration(const ClusterSpec& spec, const ClusterFacts& facts, const Targets& targets) {
   cmd::Findings findings;
@@ -155,7 +242,11 @@ cmd::Findings check_migration(const ClusterSpec& spec, const ClusterFacts& facts
                                         "stop` if you want to migrate offline");
       continue;
     }
+    // A server that fails must be put back.
+    if (server.apache_start_error) report.problem(*server.apache_start_error, "");
     const Settings settings = release_settings(target);
+    if (const auto known = check_no_variables(settings); !known)
+      report.problem(known.error().what(), known.error().remedy);
     if (name.role == Role::kBroker) {
       replaces_broker = true;
       check_broker_versions(server, apache_settings(name.role, server.apache_config, server.apache_launch), report);

@@ -20,4 +20,11 @@ cmd::Findings check_brokers_respond(const ClusterSpec& spec, const ClusterFacts&
 // must be copied after them.
 std::vector<std::string> zookeeper_backup_files(const std::vector<std::string>& names);
 
+// Returns the directives in `apache_unit` that kz would drop: those that neither are on the list of what kz deploy
+// carries over or replaces, nor are in `kz_unit`, nor have their key in `drop_ins`, the operator's additions to that
+// unit. `apache_unit` is the output of `systemctl cat`.
+std::vector<std::string> dropped_directives(const HostSpec& host, const ApacheInstall& install,
+                                            std::string_view apache_unit, std::string_view kz_unit,
+                                            std::string_view drop_ins);
+
 }  // namespace kz::deploy

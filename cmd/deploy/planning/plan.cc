@@ -188,7 +188,7 @@ std::string binary_label(const Release& release) {
 Plan plan_changes(const ClusterSpec& spec, const ClusterFacts& facts, const Targets& targets, bool overwrite_edits) {
   Plan plan;
   check_membership(spec, facts, plan.findings);
-  check_return_to_apache(spec, facts, targets, plan.findings);
+  check_adopted_targets(spec, facts, targets, plan.findings);
   for (const Role role : kRoles) {
     for (const HostSpec* host : hosts_with(spec, role)) {
       const auto target = targets.find({host->name, role});

@@ -76,7 +76,7 @@ Settings rendered_broker_settings(const ClusterSpec& spec, const HostSpec& host)
   out["listeners"] = "PLAINTEXT://" + host_port_text(is_loopback(host.address) ? host.address : "", broker.port);
   out["advertised.listeners"] = "PLAINTEXT://" + host_port_text(host.address, broker.port);
   out["log.dirs"] = join(broker.log_dirs, ",");
-  out["zookeeper.connect"] = zookeeper_connect(spec);
+  out["zookeeper.connect"] = zookeeper_connect(spec, broker.settings);
   add_config_providers(out);
   return out;
 }

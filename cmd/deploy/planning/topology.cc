@@ -33,12 +33,16 @@ bool is_within(std::string_view path, std::string_view directory) {
 
 bool is_temporary(std::string_view path) { return is_within(path, "/tmp") || is_within(path, "/var/tmp"); }
 
-std::string zookeeper_connect(const ClusterSpec& spec) {
+std::string zookeeper_connect(const ClusterSpec& spec, const Settings& broker) {
+  const bool tls = equals_ignore_case(trim(setting_value(broker, "zookeeper.ssl.client.enable").value_or("")), "true");
   // Sorted by id and without observers, because each change of this value restarts all brokers.
   std::map<int32_t, std::string> voters;
   for (const HostSpec* host : hosts_with(spec, Role::kZooKeeper)) {
     const ZooKeeperSpec& server = *host->zookeeper;
-    if (!server.observer) voters[server.id] = host_port_text(host->address, server.client_port);
+    const std::string tls_port(trim(setting_value(server.settings, "secureClientPort").value_or("")));
+    const auto secure = parse_host_port("host:" + tls_port);
+    if (server.observer) continue;
+    voters[server.id] = host_port_text(host->address, tls && secure ? secure->port : server.client_port);
   }
   return join(voters, ",", [](const auto& voter) { return voter.second; }) + spec.zookeeper_chroot;
 }

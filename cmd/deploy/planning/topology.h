@@ -31,8 +31,9 @@ std::optional<std::string> setting_value(const Settings& settings, const std::st
 // Names a server in plans and findings, such as "node1 broker".
 std::string server_label(const std::string& host, Role role);
 
-// The value of zookeeper.connect: the voters, followed by the chroot.
-std::string zookeeper_connect(const ClusterSpec& spec);
+// The value of zookeeper.connect: the voters, followed by the chroot. If the settings of the `broker` enable
+// TLS to ZooKeeper, the ports are those of secureClientPort.
+std::string zookeeper_connect(const ClusterSpec& spec, const Settings& broker = {});
 // The addresses of all brokers for clients, separated by commas.
 std::string bootstrap_servers(const ClusterSpec& spec);
 

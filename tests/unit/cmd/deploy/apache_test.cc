@@ -8,8 +8,11 @@
 #include "cmd/deploy/planning/apache_config.h"
 #include "cmd/deploy/planning/apache_release.h"
 #include "cmd/deploy/planning/migration.h"
+#include "cmd/deploy/planning/preflight.h"
 #include "cmd/deploy/planning/render.h"
 #include "cmd/deploy/planning/topology.h"
+#include "cmd/deploy/spec_file.h"
+#include "cmd/deploy/spec_settings.h"
 
 namespace kz::deploy {
 namespace {
@@ -44,6 +47,14 @@ ApacheServer found_zookeeper(int id, const std::string& release = "3.5.7") {
 FoundMachine found_machine(const std::string& name, std::vector<ApacheServer> servers) {
   return {{.name = name, .address = "ssh-" + name, .ssh = {.destination = name}, .install_dir = "/opt/kz/c"},
           std::move(servers)};
+}
+
+std::string apache_findings_text(const cmd::Findings& findings, cmd::Level level) {
+  std::string text;
+  for (const cmd::Finding& finding : findings) {
+    if (finding.level == level) text += finding.where + ": " + finding.what + "\n";
+  }
+  return text;
 }
 
 // Three hosts right after `adopt`.
@@ -105,15 +116,26 @@ struct AdoptedCluster {
       found.current = found.started = target;
     }
   }
-};
-
-std::string apache_findings_text(const cmd::Findings& findings, cmd::Level level) {
-  std::string text;
-  for (const cmd::Finding& finding : findings) {
-    if (finding.level == level) text += finding.where + ": " + finding.what + "\n";
+  // Migrates and finishes. The spec is read back from its text.
+  void finish() {
+    run(Implementation::kKz);
+    const FinishedMigration next = finished_migration(spec, facts, check_setting).value();
+    const Fallible<ClusterSpec> read = parse_spec(spec_text(next.spec));
+    REQUIRE_MESSAGE(read, read.error().what());
+    spec = *read;
+    facts = next.facts;
+    run(Implementation::kKzOnly);
   }
-  return text;
-}
+  // Adds a table with these lines to the text of the spec.
+  void add_host(const std::string& lines) {
+    add_facts("h4");
+    spec = parse_spec(spec_text(spec) + "[hosts.h4]\n" + lines).value();
+  }
+  std::string findings(cmd::Level level, Implementation implementation = Implementation::kUnchanged) const {
+    return apache_findings_text(check_spec(spec), level) +
+           apache_findings_text(plan_changes(spec, facts, targets(implementation)).findings, level);
+  }
+};
 
 }  // namespace
 
@@ -351,26 +373,106 @@ TEST_CASE("migrate: only --finish raises the protocol version, and then there is
   CHECK(problems(rollback_releases(cluster.spec, cluster.facts)).contains("cannot go back"));
 }
 
-TEST_CASE("migrate: a new host gets the configuration of the adopted ones") {
+TEST_CASE("migrate: servers are added only after --finish, and only a dead ZooKeeper server is removed before") {
   AdoptedCluster cluster;
   cluster.run(Implementation::kKz);
-  HostSpec& added = cluster.add_host();
-  added.broker = BrokerSpec{.id = 4, .port = 9192, .log_dirs = {"/d"}};
-  Settings wanted = cluster.settings("h1");
-  wanted["broker.id"] = "4";
-  wanted["listeners"] = "PLAINTEXT://h4:9192";
-  wanted["log.dirs"] = "/d";
-  CHECK(cluster.settings("h4") == wanted);
-  cluster.of({"h1", Role::kBroker}).apache_launch.jvm_options = {"-javaagent:/exporter.jar=h1:7071:r.yml"};
-  CHECK(cluster.targets(Implementation::kKz).at({"h4", Role::kBroker}).environment.at("KAFKA_OPTS") ==
-        "-javaagent:/exporter.jar=h4:7071:/kafka/r.yml");
+  const auto may_remove = [&](Role role) {
+    return check_adopted_removal(cluster.spec, cluster.facts, cluster.spec.hosts[0], role).has_value();
+  };
+  CHECK(may_remove(Role::kBroker));
+  CHECK_FALSE(may_remove(Role::kZooKeeper));
+  cluster.facts.hosts.erase("h1");
+  CHECK(may_remove(Role::kZooKeeper));
 
-  added.zookeeper = ZooKeeperSpec{.id = 4, .data_dir = "/z"};
-  CHECK(cluster.settings("h1", Role::kZooKeeper).at("server.4").starts_with("h4:2888:3888"));
-  CHECK(cluster.settings("h4", Role::kZooKeeper).at("dataDir") == "/z");
-  CHECK(cluster.settings("h1").at("zookeeper.connect") == "h1:2181,h2:2181,h3:2181,h4:2181/kafka");
-  const Plan back = plan_changes(cluster.spec, cluster.facts, cluster.targets(Implementation::kApache));
-  CHECK(apache_findings_text(back.findings, cmd::Level::kProblem).contains("lists other ZooKeeper servers"));
+  cluster.add_host("broker-id = 4");
+  CHECK(cluster.rejection() == "h4: cannot add a broker before the migration is finished");
+  CHECK_FALSE(may_remove(Role::kBroker));  // as `replace` asks
+}
+
+TEST_CASE("finish: the settings move to cluster.toml, and the secrets stay on the host") {
+  AdoptedCluster cluster("ssl.key.password=hunter2\nssl.keystore.location=store\nunknown=1");
+  cluster.finish();
+  const std::string text = spec_text(cluster.spec);
+  CHECK(text.contains("[kafka]\n\"log.retention.hours\" = -1\n"));
+  CHECK_FALSE(text.contains("hunter2"));
+  CHECK(cluster.spec.hosts[0].broker->apache->config == "/opt/kz/c/broker/from-apache/kafka/config/1.properties");
+  const Settings settings = cluster.settings("h1");
+  CHECK(settings.at("ssl.key.password") == "hunter2");
+  CHECK(settings.at("ssl.keystore.location") == "/kafka/store");
+  CHECK(settings.at("unknown") == "1");
+  CHECK(plan_changes(cluster.spec, cluster.facts, cluster.targets()).changes.empty());
+  CHECK(cluster.findings(cmd::Level::kProblem, Implementation::kApache).contains("cannot go back to Apache's server"));
+
+  cluster.spec.hosts[0].broker->settings.erase("log.retention.hours");
+  CHECK_FALSE(cluster.settings("h1").contains("log.retention.hours"));
+}
+
+TEST_CASE("finish: a new host needs no other host") {
+  AdoptedCluster cluster("zookeeper.ssl.client.enable=true");
+  for (const char* host : {"h1", "h2", "h3"}) {
+    cluster.of({host, Role::kZooKeeper}).apache_config +=
+        fmt::format("secureClientPort=2281\nserver.{}=0.0.0.0:2888:3888\n", host[1]);
+  }
+  cluster.finish();
+  cluster.add_host("broker-id = 1002\nzookeeper-id = 4");
+  CHECK(cluster.findings(cmd::Level::kProblem) == "");
+  CHECK(cluster.settings("h1", Role::kZooKeeper).at("server.1") == "0.0.0.0:2888:3888");
+  CHECK(cluster.settings("h1", Role::kZooKeeper).at("server.4") == "h4:2888:3888");
+  CHECK(cluster.settings("h4", Role::kZooKeeper).at("server.1") == "h1:2888:3888");
+  for (const char* host : {"h1", "h4"})
+    CHECK(cluster.settings(host).at("zookeeper.connect") == "h1:2281,h2:2281,h3:2281,h4:2281/kafka");
+  const Settings added = cluster.settings("h4");
+  CHECK(added.at("log.retention.hours") == "-1");
+  CHECK(added.at("broker.id.generation.enable") == "false");
+
+  for (const char* host : {"h1", "h2", "h3"}) cluster.facts.hosts.erase(host);
+  CHECK(cluster.settings("h4") == added);
+  cluster.spec.hosts.erase(cluster.spec.hosts.begin(), cluster.spec.hosts.begin() + 2);
+  CHECK(check_adopted_removal(cluster.spec, cluster.facts, cluster.spec.hosts[0], Role::kBroker));
+}
+
+TEST_CASE("finish: a new broker is rejected until it has the listeners and the secrets of the others") {
+  AdoptedCluster cluster(
+      "listeners=INTERNAL://:9092,EXTERNAL://:9094\ninter.broker.listener.name=INTERNAL\n"
+      "listener.security.protocol.map=INTERNAL:PLAINTEXT,EXTERNAL:PLAINTEXT\npassword.encoder.secret=x");
+  for (const char* host : {"h1", "h2", "h3"}) cluster.of({host, Role::kBroker}).apache_launch.jvm_options = {"-Da=b"};
+  cluster.finish();
+  cluster.add_host("broker-id = 4");
+  Settings& own = cluster.spec.hosts[3].broker->settings;
+  CHECK(cluster.findings(cmd::Level::kProblem).contains("kz deploy derives no listeners"));
+  own["listeners"] = "INTERNAL://h4:1";
+  CHECK(cluster.findings(cmd::Level::kProblem).contains("the inter-broker listener has the port 1"));
+  own["listeners"] = "INTERNAL://h4:9092";
+  CHECK(cluster.findings(cmd::Level::kProblem).contains("have: password.encoder.secret, the listener EXTERNAL"));
+  own["listeners"] += ",EXTERNAL://public:9094";
+  own["password.encoder.secret"] = "${file:/secrets:encoder}";
+  CHECK(cluster.findings(cmd::Level::kProblem) == "");
+  CHECK(cluster.findings(cmd::Level::kWarning).contains("variables of the adopted ones: KAFKA_OPTS"));
+  CHECK(cluster.settings("h4").at("listeners") == own["listeners"]);
+  CHECK_FALSE(cluster.settings("h4").contains("advertised.listeners"));
+}
+
+TEST_CASE("migrate: neither direction starts if Apache's server could not start") {
+  AdoptedCluster cluster;
+  cluster.of({"h2", Role::kBroker}).apache_start_error = "no script";
+  const cmd::Findings findings = check_migration(cluster.spec, cluster.facts, cluster.targets(Implementation::kKz));
+  CHECK(apache_findings_text(findings, cmd::Level::kProblem) == "h2 broker: no script\n");
+  cluster.run(Implementation::kKz);
+  CHECK(cluster.findings(cmd::Level::kProblem, Implementation::kApache).contains("h2 broker: no script\n"));
+}
+
+TEST_CASE("migrate: the directives of Apache's unit that kz would drop") {
+  const AdoptedCluster cluster;
+  const auto dropped = [&](const char* unit, const char* drop_ins = "") {
+    const HostSpec& host = cluster.spec.hosts[0];
+    return dropped_directives(host, *host.broker->apache, unit, "NoNewPrivileges=yes\n", drop_ins);
+  };
+  CHECK(dropped("[Unit]\nAfter=network.target zookeeper.service\n[Service]\n#Nice=1\nGroup=app\nNoNewPrivileges=yes\n"
+                "Environment=A=1 \\\n  B=2\n# /usr/lib/systemd/system/service.d/all.conf\nNice=1\n")
+            .empty());
+  const char* unit = "Requires=vault.service\nGroup=ssl\nIPAddressDeny = any\nExecStartPre=/a\nExecStartPre=/b\nNew=1";
+  CHECK(dropped(unit) == ApacheWords{"Requires=", "Group=", "IPAddressDeny=", "ExecStartPre=", "New="});
+  CHECK(dropped(unit, "Requires=vault.service\nGroup=ssl\nIPAddressDeny=any\nExecStartPre=/a") == ApacheWords{"New="});
 }
 
 TEST_CASE("migrate: the check") {
@@ -394,6 +496,9 @@ TEST_CASE("migrate: the check") {
       {"metric.reporters=a.B", "3.4.0", "3.5.7", "", "metric.reporters will have no effect"},
       {"", "3.4.0", "3.4.14", "ZooKeeper 3.4.14 is too old", ""},
       {"", "", "3.5.7", "are not known", ""},
+      {"config.providers=e\nconfig.providers.e.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider\n"
+       "num.partitions=${e:COUNT}",
+       "3.9.1", "3.5.7", "needs the variable COUNT", ""},
   };
   for (const Case& each : cases) {
     const AdoptedCluster cluster(each.lines, each.kafka, each.zookeeper);
