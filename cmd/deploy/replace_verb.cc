@@ -138,7 +138,8 @@ class HostReplacement {
     if (host_named(spec, new_) != nullptr) return text;
     const HostSpec& model = *host_named(spec, old_);
     const bool advertises = model.broker && model.broker->settings.contains("advertised.listeners");
-    if (is_local(model) || advertises) {
+    const auto bound = model.zookeeper ? setting_value(model.zookeeper->settings, "clientPortAddress") : std::nullopt;
+    if (is_local(model) || advertises || !is_wildcard_address(bound.value_or(""))) {
       return failure(
           fmt::format("{} cannot have the {} of {}", new_, advertises ? "advertised.listeners" : "ports", old_),
           fmt::format("add [hosts.{}] to the file, with ids of its own", new_));

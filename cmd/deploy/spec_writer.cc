@@ -132,6 +132,7 @@ std::string extract_defaults(std::vector<std::vector<HostAssignment>>& hosts) {
 Settings shared_settings(const ClusterSpec& spec, Role role) {
   const std::vector<const HostSpec*> hosts = hosts_with(spec, role);
   Settings out = hosts.empty() ? Settings() : spec_settings(*hosts.front(), role);
+  out.erase("clientPortAddress");  // a host that is added later has another one
   for (const HostSpec* host : hosts) {
     std::erase_if(
         out, [&](const auto& entry) { return setting_value(spec_settings(*host, role), entry.first) != entry.second; });

@@ -68,7 +68,7 @@ std::string zookeeper_client_address(const AgentSession& session, const HostSpec
   const zk::QuorumConfig ensemble = ensemble_of(settings).value_or(zk::QuorumConfig());
   const auto own = ensemble.servers.find(host.zookeeper->id);
   if (address.empty() && own != ensemble.servers.end() && own->second.client) address = own->second.client->host;
-  return address.empty() || address == "0.0.0.0" || address == "::" ? host.address : address;
+  return is_wildcard_address(address) ? host.address : address;
 }
 
 }  // namespace

@@ -22,10 +22,6 @@ Settings found_settings(const ApacheServer& server) {
   return apache_settings(server.role, server.config, server.launch);
 }
 
-bool is_wildcard_address(const std::string& address) {
-  return address.empty() || address == "0.0.0.0" || address == "::";
-}
-
 ApacheInstall install_for_spec(const ApacheServer& server) {
   ApacheInstall install = server.install;
   // A unit has its own environment and arguments.

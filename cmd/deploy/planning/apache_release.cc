@@ -123,12 +123,17 @@ std::string spec_setting_names(const HostSpec& host, Role role) {
 
 // Whether the key belongs to one server, or to the migration, so that a new server must not get its value.
 bool stays_in_own_file(std::string_view key) {
-  constexpr std::string_view kKeys[] = {"advertised.listeners",     "broker.id.generation.enable",
-                                        "clientPortAddress",        "dataLogDir",
-                                        "kz.metrics.host",          "listeners",
-                                        "metricsProvider.httpHost", "admin.serverAddress",
-                                        "reserved.broker.max.id",   "secureClientPortAddress",
-                                        kMessageFormatSetting,      kProtocolVersionSetting};
+  constexpr std::string_view kKeys[] = {"advertised.listeners",
+                                        "broker.id.generation.enable",
+                                        "dataLogDir",
+                                        "kz.metrics.host",
+                                        "listeners",
+                                        "metricsProvider.httpHost",
+                                        "admin.serverAddress",
+                                        "reserved.broker.max.id",
+                                        "secureClientPortAddress",
+                                        kMessageFormatSetting,
+                                        kProtocolVersionSetting};
   return std::ranges::count(kKeys, key) > 0;
 }
 
@@ -253,6 +258,7 @@ Settings take_spec_settings(Role role, Settings& file, SettingCheck is_valid) {
     const bool selects_listener =
         is_listener_list_key(key) || key == "inter.broker.listener.name" || key == "security.inter.broker.protocol";
     if (value == kSecretOnHost || stays_in_own_file(key) || (derivable && selects_listener)) continue;
+    if (key == "clientPortAddress" && is_wildcard_address(trim(value))) continue;
     if (is_valid(role, key, value)) taken.insert(file.extract(key));
   }
   return taken;

@@ -46,7 +46,7 @@ Fallible<std::vector<ExtraListener>> parse_extra_listeners(const HostSpec& host)
     const auto given = std::ranges::find(advertised, endpoint.listener, &kafka::Endpoint::listener);
     ExtraListener listener{endpoint, given != advertised.end() ? *given : endpoint};
     std::string& address = listener.advertised.host;
-    if (address.empty() || address == "0.0.0.0" || address == "::") address = host.address;
+    if (is_wildcard_address(address)) address = host.address;
     for (const kafka::Endpoint* each : {&listener.bound, &listener.advertised}) {
       KZ_RETURN_IF_ERROR(check_extra_listener(*each));
     }

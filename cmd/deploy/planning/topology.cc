@@ -42,7 +42,10 @@ std::string zookeeper_connect(const ClusterSpec& spec, const Settings& broker) {
     const std::string tls_port(trim(setting_value(server.settings, "secureClientPort").value_or("")));
     const auto secure = parse_host_port("host:" + tls_port);
     if (server.observer) continue;
-    voters[server.id] = host_port_text(host->address, tls && secure ? secure->port : server.client_port);
+    // A certificate is valid only for the address of the host.
+    const std::string bound(trim(setting_value(server.settings, "clientPortAddress").value_or("")));
+    const std::string& address = tls || spec.secure || is_wildcard_address(bound) ? host->address : bound;
+    voters[server.id] = host_port_text(address, tls && secure ? secure->port : server.client_port);
   }
   return join(voters, ",", [](const auto& voter) { return voter.second; }) + spec.zookeeper_chroot;
 }

@@ -21,6 +21,7 @@ std::vector<const HostSpec*> hosts_with(const ClusterSpec& spec, Role role);
 inline bool is_local(const HostSpec& host) { return host.ssh.destination.empty(); }
 // Whether the address is "localhost" or a loopback IP address.
 bool is_loopback(std::string_view address);
+inline bool is_wildcard_address(std::string_view name) { return name.empty() || name == "0.0.0.0" || name == "::"; }
 
 // Whether a normalized path is the directory itself or lies below it.
 bool is_within(std::string_view path, std::string_view directory);

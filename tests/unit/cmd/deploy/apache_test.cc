@@ -452,6 +452,18 @@ TEST_CASE("finish: a new broker is rejected until it has the listeners and the s
   CHECK_FALSE(cluster.settings("h4").contains("advertised.listeners"));
 }
 
+TEST_CASE("finish: the brokers connect to the address on which ZooKeeper listens") {
+  AdoptedCluster cluster;
+  cluster.of({"h1", Role::kZooKeeper}).apache_config += "clientPortAddress=10.0.0.1\n";
+  cluster.of({"h2", Role::kZooKeeper}).apache_config += "clientPortAddress=0.0.0.0\n";
+  cluster.finish();
+  CHECK(cluster.settings("h3").at("zookeeper.connect") == "10.0.0.1:2181,h2:2181,h3:2181/kafka");
+
+  cluster.spec.hosts.resize(1);
+  cluster.add_host("zookeeper-id = 4");
+  CHECK_FALSE(cluster.spec.hosts[1].zookeeper->settings.contains("clientPortAddress"));
+}
+
 TEST_CASE("migrate: neither direction starts if Apache's server could not start") {
   AdoptedCluster cluster;
   cluster.of({"h2", Role::kBroker}).apache_start_error = "no script";
