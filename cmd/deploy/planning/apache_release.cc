@@ -13,6 +13,7 @@
 #include "cmd/deploy/planning/apache_config.h"
 #include "cmd/deploy/planning/extra_listeners.h"
 #include "cmd/deploy/planning/render.h"
+#include "cmd/deploy/planning/spec_rules.h"
 #include "cmd/deploy/planning/topology.h"
 #include "core/base/result.h"
 #include "core/config/config_table.h"
@@ -123,17 +124,12 @@ std::string spec_setting_names(const HostSpec& host, Role role) {
 
 // Whether the key belongs to one server, or to the migration, so that a new server must not get its value.
 bool stays_in_own_file(std::string_view key) {
-  constexpr std::string_view kKeys[] = {"advertised.listeners",
-                                        "broker.id.generation.enable",
-                                        "dataLogDir",
-                                        "kz.metrics.host",
-                                        "listeners",
-                                        "metricsProvider.httpHost",
-                                        "admin.serverAddress",
-                                        "reserved.broker.max.id",
-                                        "secureClientPortAddress",
-                                        kMessageFormatSetting,
-                                        kProtocolVersionSetting};
+  constexpr std::string_view kKeys[] = {"advertised.listeners",     "broker.id.generation.enable",
+
+                                        "kz.metrics.host",          "listeners",
+                                        "metricsProvider.httpHost", "admin.serverAddress",
+                                        "reserved.broker.max.id",   "secureClientPortAddress",
+                                        kMessageFormatSetting,      kProtocolVersionSetting};
   return std::ranges::count(kKeys, key) > 0;
 }
 
@@ -259,13 +255,10 @@ Settings take_spec_settings(Role role, Settings& file, SettingCheck is_valid) {
         is_listener_list_key(key) || key == "inter.broker.listener.name" || key == "security.inter.broker.protocol";
     if (value == kSecretOnHost || stays_in_own_file(key) || (derivable && selects_listener)) continue;
     if (key == "clientPortAddress" && is_wildcard_address(trim(value))) continue;
+    if (key == "dataLogDir" && !check_directory_path(value, false)) continue;
     if (is_valid(role, key, value)) taken.insert(file.extract(key));
   }
   return taken;
-}
-
-Settings& settings_to_change(HostSpec& host, Role role) {
-  return role == Role::kBroker ? host.broker->settings : host.zookeeper->settings;
 }
 
 // What a server has that a new one may lack: the names of its settings, of its listeners and of its variables.
@@ -465,7 +458,10 @@ Fallible<FinishedMigration> finished_migration(const ClusterSpec& spec, const Cl
       Settings file = adopted_settings(facts, host, role);
       ApacheLaunch launch = server.apache_launch;
       make_paths_absolute(install->directory, file, launch);
-      settings_to_change(host, role).merge(take_spec_settings(role, file, is_valid));
+      // The reader of cluster.toml spells it this way too.
+      if (file.contains("dataLogDir")) file["dataLogDir"] = absolute_from("/", file["dataLogDir"]);
+      Settings& in_spec = role == Role::kBroker ? host.broker->settings : host.zookeeper->settings;
+      in_spec.merge(take_spec_settings(role, file, is_valid));
       const std::string text = properties_text(file);
       server.apache_config = "# The settings in cluster.toml override these. After a change, run `kz deploy apply`." +
                              text.substr(text.find('\n'));

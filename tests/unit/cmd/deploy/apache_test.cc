@@ -464,6 +464,16 @@ TEST_CASE("finish: the brokers connect to the address on which ZooKeeper listens
   CHECK_FALSE(cluster.spec.hosts[1].zookeeper->settings.contains("clientPortAddress"));
 }
 
+TEST_CASE("finish: dataLogDir becomes one of the server's data directories") {
+  AdoptedCluster cluster;
+  cluster.of({"h1", Role::kZooKeeper}).apache_config += "dataLogDir=/zk/txn/\n";
+  cluster.of({"h2", Role::kZooKeeper}).apache_config += "dataLogDir=/var/log\n";
+  cluster.finish();
+  CHECK(data_dirs(cluster.spec.hosts[0], Role::kZooKeeper) == ApacheWords{"/zk/data", "/zk/txn"});
+  CHECK(data_dirs(cluster.spec.hosts[1], Role::kZooKeeper) == ApacheWords{"/zk/data"});
+  CHECK(cluster.settings("h2", Role::kZooKeeper).at("dataLogDir") == "/var/log");
+}
+
 TEST_CASE("migrate: neither direction starts if Apache's server could not start") {
   AdoptedCluster cluster;
   cluster.of({"h2", Role::kBroker}).apache_start_error = "no script";
