@@ -4,10 +4,10 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <cctype>
 #include <utility>
 #include <vector>
 
-#include <cctype>
 #include "cmd/deploy/model/layout.h"
 #include "cmd/deploy/planning/apache_command.h"
 #include "cmd/deploy/planning/apache_config.h"
@@ -21,6 +21,8 @@
 #include "core/sasl/kerberos_login.h"
 #include "core/text/join.h"
 #include "core/text/text.h"
+#include "core/zk/config/config.h"
+#include "core/zk/config/jvm_flags.h"
 
 namespace kz::deploy {
 namespace {
@@ -261,9 +263,26 @@ Settings take_spec_settings(Role role, Settings& file, SettingCheck is_valid) {
   return taken;
 }
 
+// The keys of zoo.cfg that a ZooKeeper server gets as system properties, such as sessionRequireClientSASLAuth.
+std::set<std::string> keys_in_jvm_options(const Release& release) {
+  std::set<std::string> keys;
+  if (release.role != Role::kZooKeeper) return keys;
+  for (const auto& [variable, text] : release.environment) {
+    for (const auto& [name, value] : zk::jvm_properties(zk::split_jvm_options(text, zk::OptionSyntax::kQuoted))) {
+      const std::string key = name.substr(name.starts_with("zookeeper.") ? name.find('.') + 1 : 0);
+      const auto has_effect = [&key](const zk::ConfigKey& row) {
+        return row.ignored.empty() && matches_key_pattern(row.name, key);
+      };
+      // cluster.toml cannot set reconfigEnabled.
+      if (key != "reconfigEnabled" && std::ranges::any_of(zk::config_keys(), has_effect)) keys.insert(key);
+    }
+  }
+  return keys;
+}
+
 // What a server has that a new one may lack: the names of its settings, of its listeners and of its variables.
 std::set<std::string> configured_names(const Release& release) {
-  std::set<std::string> names;
+  std::set<std::string> names = keys_in_jvm_options(release);
   const Settings settings = release_settings(release);
   for (const auto& [key, value] : settings) names.insert(key);
   for (const std::string& listener : comma_list(setting_or(settings, "listeners")))
@@ -277,7 +296,6 @@ void check_new_server(const ClusterSpec& spec, const ClusterFacts& facts, const 
                       const Release& target, cmd::Findings& findings) {
   const Role role = target.role;
   std::optional<std::set<std::string>> missing;
-  Settings masked;
   const HostSpec* model = nullptr;
   for (const HostSpec* peer : hosts_with(spec, role)) {
     if (apache_install(*peer, role) == nullptr || !facts.hosts.contains(peer->name)) continue;
@@ -286,19 +304,20 @@ void check_new_server(const ClusterSpec& spec, const ClusterFacts& facts, const 
     const std::set<std::string> names = configured_names(*current);
     if (!missing) missing = names;
     std::erase_if(*missing, [&](const std::string& name) { return !names.contains(name); });
-    masked = without_secrets(release_settings(*current));
     model = peer;
   }
   if (!missing) return;
   for (const std::string& name : configured_names(target)) missing->erase(name);
 
+  const Release& adopted = *adopted_facts(facts, *model, role).current;
+  const Settings masked = without_secrets(release_settings(adopted));
   std::vector<std::string> settings, variables;
   for (const std::string& name : *missing) {
     const bool known = role == Role::kZooKeeper || config::find_broker_or_listener_key(name) != nullptr;
     if (name.starts_with('$')) {
       variables.push_back(name.substr(1));
     } else if (name.starts_with("the listener ") || spec_settings(*model, role).contains(name) ||
-               (known && setting_or(masked, name) == kSecretOnHost)) {
+               keys_in_jvm_options(adopted).contains(name) || (known && setting_or(masked, name) == kSecretOnHost)) {
       settings.push_back(name);
     }
   }

@@ -474,6 +474,21 @@ TEST_CASE("finish: dataLogDir becomes one of the server's data directories") {
   CHECK(cluster.settings("h2", Role::kZooKeeper).at("dataLogDir") == "/var/log");
 }
 
+TEST_CASE("finish: a new ZooKeeper server is rejected until it has the system properties of the others") {
+  AdoptedCluster cluster;
+  for (const char* host : {"h1", "h2", "h3"}) {
+    cluster.of({host, Role::kZooKeeper}).apache_launch.jvm_options = {
+        "-Dzookeeper.sessionRequireClientSASLAuth=true", "-Djava.security.auth.login.config=/jaas", "-Da=b"};
+  }
+  cluster.finish();
+  cluster.add_host("zookeeper-id = 4");
+  CHECK(cluster.findings(cmd::Level::kProblem)
+            .contains("have: java.security.auth.login.config, sessionRequireClientSASLAuth\n"));
+  cluster.spec.hosts[3].zookeeper->settings.insert(
+      {{"java.security.auth.login.config", "/jaas"}, {"sessionRequireClientSASLAuth", "true"}});
+  CHECK(cluster.findings(cmd::Level::kProblem) == "");
+}
+
 TEST_CASE("migrate: neither direction starts if Apache's server could not start") {
   AdoptedCluster cluster;
   cluster.of({"h2", Role::kBroker}).apache_start_error = "no script";
