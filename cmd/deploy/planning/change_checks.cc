@@ -41,19 +41,20 @@ void check_unlisted_brokers(const ClusterSpec& spec, const KafkaState& kafka, cm
   }
 }
 
-std::set<std::string> voter_ids(const Settings& zoo_cfg) {
+std::set<std::string> voter_ids(const HostSpec& host, const Settings& zoo_cfg) {
   constexpr std::string_view kPrefix = "server.";
   std::set<std::string> out;
   for (const auto& [key, value] : zoo_cfg) {
     if (key.starts_with(kPrefix) && !value.contains(":observer")) out.insert(key.substr(kPrefix.size()));
   }
+  if (out.empty()) out.insert(std::to_string(host.zookeeper->id));  // a standalone server
   return out;
 }
 
 // During a rolling restart, both ensembles exist. Their majorities surely overlap only if they differ by one voter.
 void check_ensemble_change(const ClusterSpec& spec, const HostSpec& host, const Settings& installed,
                            const Settings& wanted, cmd::Findings& out) {
-  const std::set<std::string> before = voter_ids(installed), after = voter_ids(wanted);
+  const std::set<std::string> before = voter_ids(host, installed), after = voter_ids(host, wanted);
   std::vector<std::string> changed;
   std::ranges::set_symmetric_difference(before, after, std::back_inserter(changed));
   if (changed.size() > 1) {

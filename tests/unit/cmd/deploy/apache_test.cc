@@ -489,6 +489,18 @@ TEST_CASE("finish: a new ZooKeeper server is rejected until it has the system pr
   CHECK(cluster.findings(cmd::Level::kProblem) == "");
 }
 
+TEST_CASE("finish: a standalone ZooKeeper server can grow into an ensemble") {
+  AdoptedCluster cluster;
+  cluster.spec.hosts[1].zookeeper.reset();
+  cluster.spec.hosts[2].zookeeper.reset();
+  cluster.of({"h2", Role::kZooKeeper}) = cluster.of({"h3", Role::kZooKeeper}) = {};
+  cluster.of({"h1", Role::kZooKeeper}).apache_config = "dataDir=/zk/data\nclientPort=2181\n";
+  cluster.finish();
+  cluster.add_host("zookeeper-id = 2");
+  CHECK(cluster.findings(cmd::Level::kProblem) == "");
+  CHECK(cluster.settings("h1", Role::kZooKeeper).at("server.1") == "h1:2888:3888");
+}
+
 TEST_CASE("migrate: neither direction starts if Apache's server could not start") {
   AdoptedCluster cluster;
   cluster.of({"h2", Role::kBroker}).apache_start_error = "no script";
