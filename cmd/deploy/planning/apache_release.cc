@@ -64,7 +64,11 @@ std::string highest_protocol_of_kz(const ClusterFacts& facts) {
   for (const auto& [name, host] : facts.hosts) {
     if (!host.broker.current || host.broker.current->apache) continue;
     std::string version = protocol_of_kz(*host.broker.current);
-    if (release_number(version) > release_number(highest)) highest = std::move(version);
+    // The default of an added broker must not replace another spelling of that version, which would restart the others.
+    const bool pinned = release_settings(*host.broker.current).contains(kProtocolVersionSetting);
+    if (release_number(version) > release_number(highest) ||
+        (pinned && release_number(version) == release_number(highest)))
+      highest = std::move(version);
   }
   return highest;
 }

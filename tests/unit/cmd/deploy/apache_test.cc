@@ -501,6 +501,15 @@ TEST_CASE("finish: a standalone ZooKeeper server can grow into an ensemble") {
   CHECK(cluster.settings("h1", Role::kZooKeeper).at("server.1") == "h1:2888:3888");
 }
 
+TEST_CASE("finish: an added broker does not restart the adopted ones") {
+  AdoptedCluster cluster("", "3.9.1");
+  cluster.finish();
+  cluster.spec = parse_spec(spec_text(cluster.spec) + "[hosts.a]\nbroker-id = 4").value();
+  cluster.add_facts("a");
+  cluster.run(Implementation::kUnchanged);
+  CHECK(plan_changes(cluster.spec, cluster.facts, cluster.targets()).changes.empty());
+}
+
 TEST_CASE("migrate: neither direction starts if Apache's server could not start") {
   AdoptedCluster cluster;
   cluster.of({"h2", Role::kBroker}).apache_start_error = "no script";
