@@ -130,12 +130,10 @@ std::string spec_setting_names(const HostSpec& host, Role role) {
 
 // Whether the key belongs to one server, or to the migration, so that a new server must not get its value.
 bool stays_in_own_file(std::string_view key) {
-  constexpr std::string_view kKeys[] = {"advertised.listeners",     "broker.id.generation.enable",
-
-                                        "kz.metrics.host",          "listeners",
-                                        "metricsProvider.httpHost", "admin.serverAddress",
-                                        "reserved.broker.max.id",   "secureClientPortAddress",
-                                        kMessageFormatSetting,      kProtocolVersionSetting};
+  constexpr std::string_view kKeys[] = {
+      "advertised.listeners",     "broker.id.generation.enable", "kz.metrics.host",        "listeners",
+      "metricsProvider.httpHost", "admin.serverAddress",         "reserved.broker.max.id", "secureClientPortAddress",
+      kMessageFormatSetting,      kProtocolVersionSetting};
   return std::ranges::count(kKeys, key) > 0;
 }
 
