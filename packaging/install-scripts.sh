@@ -3,6 +3,7 @@
 # - A script that kz wrote and somebody has edited is kept. A checksum in a comment reveals the edit.
 # - Any other file, such as Apache's script, is renamed to NAME.before-kz. --remove restores it.
 # The scripts have the lines that guides change in Apache's scripts. tests/e2e/install/test_script_edits.py lists those edits.
+# The directory may belong to the service's user, so no command here follows a link at its destination.
 # usage: install-scripts.sh DIRECTORY NAME...
 #        install-scripts.sh --remove DIRECTORY
 set -eu
@@ -52,7 +53,7 @@ if [ "$1" = --remove ]; then
       ours) rm "$file" ;;
       edited)
         # Apache's scripts need each other, so the original gets its name back.
-        if exists "$file.before-kz"; then mv --backup=numbered "$file" "$file.kz-edited" && file=$file.kz-edited; fi
+        if exists "$file.before-kz"; then mv -T --backup=numbered "$file" "$file.kz-edited" && file=$file.kz-edited; fi
         echo "kept: $file"
         ;;
     esac
@@ -63,7 +64,7 @@ if [ "$1" = --remove ]; then
     if exists "$file"; then
       echo "kept: $old, because a newer $file exists"
     else
-      mv "$old" "$file"
+      mv -T "$old" "$file"
       echo "restored: $file"
     fi
   done
@@ -73,15 +74,17 @@ fi
 directory=$1
 shift
 mkdir -p "$directory"
+staged=$(mktemp)
+trap 'rm -f "$staged"' EXIT
+chmod 755 "$staged"
 for name; do
   file=$directory/$name
   if exists "$file"; then
     case $(origin "$file") in
-      ours) rm "$file" ;; # writing through a link would destroy the binary
       edited) echo "kept: $file, because it was edited" && continue ;;
       foreign)
         # Apache's scripts may have been upgraded since the last installation. Keep the older backup as NAME.before-kz.~1~.
-        mv --backup=numbered "$file" "$file.before-kz"
+        mv -T --backup=numbered "$file" "$file.before-kz"
         echo "moved aside: $file.before-kz"
         ;;
     esac
@@ -89,6 +92,6 @@ for name; do
   text=$(render "$name")
   # Guides replace the last line, so the checksum is not there.
   printf '%s\n' "$text" | sed "2a\\
-$stamp $(printf '%s\n' "$text" | cksum)" > "$file"
-  chmod 755 "$file"
+$stamp $(printf '%s\n' "$text" | cksum)" > "$staged"
+  cp -T --remove-destination --preserve=mode "$staged" "$file"
 done

@@ -34,11 +34,22 @@ zkEnv.sh $zookeeper/bin/zkEnv.sh
 zoo_sample.cfg $zookeeper/conf/zoo_sample.cfg
 zookeeper-log4j.properties $zookeeper/conf/log4j.properties"
 
+# A home often belongs to the service's user, whose links must not lead root into other people's directories.
+for link in "$dest$kafka"/{bin,config,config/kraft,libs} "$dest$zookeeper"/{bin,conf,lib}; do
+  [ -L "$link" ] || continue
+  case $(stat -c %u "$link") in 0 | "$EUID" | "$(stat -L -c %u "$link")") continue ;; esac
+  echo "$link is another user's link to $(readlink "$link"). If you trust it, run \`chown -h $EUID $link\`." >&2
+  exit 2
+done
+
 # zkEnv.sh has no checksum line. This is the checksum of the file that kz 0.2.0 installed.
 zk_env=$dest$zookeeper/bin/zkEnv.sh
 if [ -f "$zk_env" ] && [ "$(cksum < "$zk_env")" = "2329835933 892" ]; then rm "$zk_env"; fi
 
 has_apache_jars() { compgen -G "$1/kafka_*.jar" > /dev/null || compgen -G "$1/zookeeper-[0-9]*.jar" > /dev/null; }
+
+# Unlike install(1), this does nothing by name after it has created the file, when the name may have become a link.
+copy_into_home() { mkdir -p "${2%/*}" && cp -T --remove-destination --preserve=mode "$1" "$2"; }
 
 remove() {
   for link in "$bash"/* "$fish"/*; do
@@ -72,7 +83,9 @@ install -m 644 "$here/completions/kz.fish" "$fish/kz.fish"
 
 # Users copy a home to other hosts by itself, so each one contains the binary. It is a copy: with a hard link, `chown -R` of
 # a home would give the service's user the binary that root runs.
-for home in "$kafka" "$zookeeper"; do install -D -m 755 "$kz" "$dest$home/bin/kz"; done
+for home in "$kafka" "$zookeeper"; do
+  [ "$dest$home/bin" -ef "$dest$prefix/bin" ] || copy_into_home "$dest$prefix/bin/kz" "$dest$home/bin/kz"
+done
 
 mapfile -t names < "$here/packaging/script-names.txt"
 kafka_names=() zookeeper_names=()
@@ -84,11 +97,14 @@ for name in "${names[@]}"; do
 done
 "$scripts" "$dest$kafka/bin" "${kafka_names[@]}"
 "$scripts" "$dest$zookeeper/bin" "${zookeeper_names[@]}"
+staged=$(mktemp -d)
+trap 'rm -r "$staged"' EXIT
 echo "$samples" | while read -r name path; do
   # Apache's jars stay in use, for example by Kafka Connect, so their directory gets no note.
   if [ "$name" = README-kz.txt ] && has_apache_jars "$dest${path%/*}"; then continue; fi
   case $name in *.sh) mode=755 ;; *) mode=644 ;; esac
-  [ -e "$dest$path" ] || install -D -m "$mode" "$here/packaging/config/$name" "$dest$path"
+  install -m "$mode" "$here/packaging/config/$name" "$staged/sample"
+  [ -e "$dest$path" ] || copy_into_home "$staged/sample" "$dest$path"
 done
 for old in "$dest$kafka/bin"/*.before-kz "$dest$zookeeper/bin"/*.before-kz; do
   if [ -e "$old" ]; then

@@ -51,6 +51,32 @@ def test_completions_of_another_package_stay(tmp_path):
         assert other.read_text() == "another package's"
 
 
+@pytest.mark.parametrize("link", ["kz", "kafka-topics.sh.before-kz"])
+def test_upgrade_moves_nothing_through_a_link_in_a_home(tmp_path, link):
+    scripts, elsewhere = tmp_path / "kafka/bin", tmp_path / "profile.d"
+    scripts.mkdir(parents=True)
+    elsewhere.mkdir()
+    (scripts / "kafka-topics.sh").write_text("written by the service's user")
+    (scripts / link).symlink_to(elsewhere)
+    homes.install("/bin/true", tmp_path)
+    assert not list(elsewhere.iterdir())
+
+
+@pytest.mark.root
+def test_directory_link_of_another_user_needs_consent(tmp_path):
+    link, elsewhere = tmp_path / "kafka/config", tmp_path / "etc"
+    link.parent.mkdir()
+    elsewhere.mkdir()
+    link.symlink_to(elsewhere)
+    os.lchown(link, 4321, 4321)
+    install = [kzlib.REPO / "scripts/install.sh", "/bin/true", "", tmp_path, link.parent, tmp_path / "zookeeper"]
+    advice = kzlib.run(*install, check=2).stderr.split("`")[1]
+    assert not list(elsewhere.iterdir()) and not (tmp_path / "bin").exists()
+    kzlib.run("sh", "-c", advice, check=0)
+    kzlib.run(*install, check=0)
+    assert (elsewhere / "server.properties").exists()
+
+
 def test_homes_are_complete(home):
     for name in (
         "kafka-topics.sh",
