@@ -125,12 +125,11 @@ Fallible<CommandOutput> run_shell_command(const AgentSession& session, const Run
   std::error_code ignored;
   std::string directory;
   for (const Role role : kRoles) {
-    if (std::filesystem::exists(current_dir(session.host, role) + "/kz", ignored)) {
+    if (std::filesystem::exists(current_binary(session.host, role), ignored))
       directory = current_dir(session.host, role);
-    }
   }
   std::string temporary;
-  if (directory.empty()) {
+  if (directory.empty() || !check_install_dir_is_protected(session.host)) {
     temporary = (std::filesystem::temp_directory_path(ignored) / "kz-exec-XXXXXX").string();
     if (::mkdtemp(temporary.data()) == nullptr) return file_failure("create", temporary, errno);
     std::filesystem::create_symlink(own_executable(), temporary + "/kz", ignored);

@@ -154,10 +154,14 @@ Fallible<void> check_install_dir_is_protected(const HostSpec& host) {
   for (const std::string& name : std::set{server_user(host, Role::kZooKeeper), server_user(host, Role::kBroker)}) {
     const Fallible<Account> account = find_account(name);
     if (!account || account->uid == 0) continue;
-    if (const std::string part = replaceable_part(host.install_dir, *account); !part.empty()) {
+    for (const char* below :
+         {"/bin", "/tls", "/broker/releases", "/broker/current", "/zookeeper/releases", "/zookeeper/current"}) {
+      const std::string part = replaceable_part(host.install_dir + below, *account);
+      if (part.empty()) continue;
       return failure(fmt::format("the servers' user {} can change {}, and with it the programs that root runs from {}",
                                  account->name, part, host.install_dir),
-                     "set `install-dir` to a directory that only root can change, such as one in /opt");
+                     "set `install-dir` to a directory that only root can change, such as one in /opt. After a chown, "
+                     "give its directories, links, binaries and *.json files back to root");
     }
   }
   return {};

@@ -78,6 +78,19 @@ def test_names_cannot_leave_the_install_directory(host):
     )
 
 
+@pytest.mark.root
+@pytest.mark.parametrize("below", ["bin", "broker", "broker/releases/a"])
+def test_root_runs_nothing_that_the_servers_user_can_replace(host, below):
+    host.agent.close()
+    host.spec["user"] = "nobody"
+    shutil.chown(host.install / below, "nobody")
+    agent = host.connect(lock=False)
+    assert "nobody can change" in agent.fails("lock", owner="ana@laptop")["message"]
+    assert str(host.install) not in agent.call("run", command="command -v kz")["out"]
+    shutil.chown(host.install / below, "root")
+    agent.call("lock", owner="ana@laptop")
+
+
 def test_lock_names_its_owner_and_ends_with_the_agent(bare):
     first, second = bare.connect(), bare.connect(lock=False)
     assert second.call("facts", resolve_names=False)["lock_owner"] == "ana@laptop"
