@@ -73,15 +73,18 @@ class DaemonService final : public Service {
     KZ_RETURN_IF_ERROR(
         pid_file.write(DaemonRecord()));  // reserves the space, so that no daemon runs without a pid file
     KZ_TRY(const FileDescriptor output, open_new_log(account));
-    KZ_TRY(child_, Subprocess::start(Program{
-                       .argv = server_command(server_.role, current_dir(server_.host, server_.role)),
-                       .environment = daemon_environment(account, release_.environment),
-                       .directory = release_.directory.empty() ? "/" : release_.directory,
-                       .account = account,
-                       .attachment = Attachment::kOwnSession,
-                       .output = output.get(),
-                       .errors = output.get(),
-                   }));
+    const mode_t own_mask = ::umask(027);  // as in the systemd unit
+    Fallible<Subprocess> started = Subprocess::start(Program{
+        .argv = server_command(server_.role, current_dir(server_.host, server_.role)),
+        .environment = daemon_environment(account, release_.environment),
+        .directory = release_.directory.empty() ? "/" : release_.directory,
+        .account = account,
+        .attachment = Attachment::kOwnSession,
+        .output = output.get(),
+        .errors = output.get(),
+    });
+    ::umask(own_mask);
+    KZ_TRY(child_, std::move(started));
     scanned_bytes_ = 0;
     return pid_file.write(DaemonRecord{.process = identify_process(child_->pid()).value_or(ProcessIdentity())});
   }

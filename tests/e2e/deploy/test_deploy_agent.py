@@ -334,6 +334,12 @@ def test_server_does_not_inherit_the_operators_variables(host):
     assert host.agent.call("log", role="kBroker", line_count=2, cursor="")["text"].startswith("id= opts=-Dx\n")
 
 
+def test_daemon_keeps_its_files_from_other_users(host):
+    host.stage("b", "umask")
+    host.step("kRestart", "b")
+    assert host.agent.call("log", role="kBroker", line_count=2, cursor="")["text"].startswith("0027\n")
+
+
 def test_log_cursor_continues_across_a_restart(host):
     with open(host.broker / "logs" / "server.out", "ab") as log:
         log.write(b"one\ntwo \xff\nunfinis")
