@@ -6,7 +6,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <chrono>
 #include <cstdio>
 #include <map>
 #include <memory>
@@ -18,6 +17,7 @@
 #include "cmd/deploy/planning/secure_settings.h"
 #include "cmd/deploy/system/account.h"
 #include "cmd/deploy/system/files.h"
+#include "cmd/process/wall_clock.h"
 #include "core/base/error_text.h"
 #include "core/base/result.h"
 #include "core/text/text.h"
@@ -28,11 +28,6 @@ namespace kz::deploy {
 namespace {
 
 constexpr FileMode kSecretFileMode{.permissions = 0600};
-
-int64_t certificate_clock_ms() {
-  const auto now = std::chrono::system_clock::now().time_since_epoch();
-  return std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
-}
 
 std::string admin_password_path(const HostSpec& host) { return tls_dir(host) + "/admin.password"; }
 
@@ -70,7 +65,7 @@ bool is_host_key_protected(const HostSpec& host) {
 
 Fallible<CertificateFacts> gather_certificate_facts(AgentSession& session, const GatherCertificates&) {
   CertificateFacts facts;
-  facts.clock_ms = certificate_clock_ms();
+  facts.clock_ms = wall_ms();
   KZ_TRY(const std::string trust_store, read_tls_file(trust_store_path(session.host)));
   facts.trusted = read_authorities(trust_store);
   KZ_TRY(const std::string key_store, read_tls_file(key_store_path(session.host)));
@@ -88,7 +83,7 @@ Fallible<Authority> create_authority(AgentSession& session, const CreateAuthorit
   const std::string path = tls_dir(session.host) + "/" + authority_key_name(request.generation);
   KZ_TRY(const std::string existing, read_tls_file(path));
   if (read_signer(existing)) return failure("cannot create a CA: " + path + " exists", "run the same command again");
-  KZ_TRY(const std::string text, generate_authority(session.cluster.name, request.generation, certificate_clock_ms()));
+  KZ_TRY(const std::string text, generate_authority(session.cluster.name, request.generation, wall_ms()));
   std::optional<Authority> created = read_signer(text);
   if (!created) return failure("cannot read the CA that was just created");
   KZ_RETURN_IF_ERROR(write_tls_file(session.host, path, text, kSecretFileMode));
@@ -133,7 +128,7 @@ Fallible<std::string> sign_certificate(AgentSession& session, const SignCertific
   for (const auto& [path, text] : keys) {
     const std::optional<Authority> signer = read_signer(text);
     if (!signer || signer->name != request.issuer) continue;
-    return sign_host_certificate(text, session.cluster, request, certificate_clock_ms());
+    return sign_host_certificate(text, session.cluster, request, wall_ms());
   }
   return failure(fmt::format("{} has no key of the CA \"{}\"", tls_dir(session.host), request.issuer));
 }

@@ -86,51 +86,34 @@ std::vector<std::string> list_directory(const std::string& path) {
   return names;
 }
 
-Fallible<AtomicFile> AtomicFile::create(const std::string& path, FileMode mode) {
-  // The rename would replace a device, or a link such as /dev/stdout, instead of writing to it.
-  if (struct stat info{}; ::lstat(path.c_str(), &info) == 0 && !S_ISREG(info.st_mode))
-    return failure(fmt::format("cannot write {}: it is not a regular file", path), "move it away");
+Fallible<bool> write_text(const std::string& path, std::string_view contents, FileMode mode) {
+  if (struct stat info{}; ::lstat(path.c_str(), &info) == 0) {
+    // The rename would replace a device, or a link such as /dev/stdout, instead of writing to it.
+    if (!S_ISREG(info.st_mode))
+      return failure(fmt::format("cannot write {}: it is not a regular file", path), "move it away");
+    if ((info.st_mode & 07777) == mode.permissions && info.st_gid == mode.group.value_or(info.st_gid) &&
+        info.st_uid == mode.owner.value_or(info.st_uid) && read_text(path, contents.size()) == contents) {
+      return false;
+    }
+  }
 
   const std::string temporary = temporary_path_of(path);
   ::unlink(temporary.c_str());
-  FileDescriptor fd(::open(temporary.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
-  if (!fd) return file_failure("create", path, errno);
-  AtomicFile file(path, std::move(fd));
-  if (!apply_file_mode(file.fd_.get(), mode)) return file_failure("set the permissions of", path, errno);
-  return file;
-}
-
-AtomicFile::~AtomicFile() {
-  if (fd_) ::unlink(temporary_path_of(path_).c_str());
-}
-
-Fallible<void> AtomicFile::append(std::string_view bytes) {
-  while (!bytes.empty()) {
-    const ssize_t count = ::write(fd_.get(), bytes.data(), bytes.size());
-    if (count < 0 && errno != EINTR) return file_failure("write", path_, errno);
-    if (count > 0) bytes.remove_prefix(static_cast<size_t>(count));
+  const FileDescriptor file(::open(temporary.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+  if (!file) return file_failure("create", path, errno);
+  const auto abandon = [&](std::string_view action) {
+    const int error = errno;
+    ::unlink(temporary.c_str());
+    return file_failure(action, path, error);
+  };
+  if (!apply_file_mode(file.get(), mode)) return abandon("set the permissions of");
+  while (!contents.empty()) {
+    const ssize_t count = ::write(file.get(), contents.data(), contents.size());
+    if (count < 0 && errno != EINTR) return abandon("write");
+    if (count > 0) contents.remove_prefix(static_cast<size_t>(count));
   }
-  return {};
-}
-
-Fallible<void> AtomicFile::commit() {
-  if (::fsync(fd_.get()) != 0 || ::rename(temporary_path_of(path_).c_str(), path_.c_str()) != 0) {
-    return file_failure("write", path_, errno);
-  }
-  fd_.reset();
-  return sync_parent_of(path_);
-}
-
-Fallible<bool> write_text(const std::string& path, std::string_view contents, FileMode mode) {
-  struct stat info{};
-  if (::lstat(path.c_str(), &info) == 0 && (info.st_mode & 07777) == mode.permissions &&
-      info.st_gid == mode.group.value_or(info.st_gid) && info.st_uid == mode.owner.value_or(info.st_uid) &&
-      read_text(path, contents.size()) == contents) {
-    return false;
-  }
-  KZ_TRY(AtomicFile file, AtomicFile::create(path, mode));
-  KZ_RETURN_IF_ERROR(file.append(contents));
-  KZ_RETURN_IF_ERROR(file.commit());
+  if (::fsync(file.get()) != 0 || ::rename(temporary.c_str(), path.c_str()) != 0) return abandon("write");
+  KZ_RETURN_IF_ERROR(sync_parent_of(path));
   return true;
 }
 

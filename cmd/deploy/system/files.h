@@ -32,22 +32,6 @@ struct FileMode {
   std::optional<uid_t> owner{};
 };
 
-// A file that appears under its name only when it is complete and durable. The destructor removes an incomplete one.
-class AtomicFile {
- public:
-  static Fallible<AtomicFile> create(const std::string& path, FileMode mode);
-  AtomicFile(AtomicFile&&) = default;
-  ~AtomicFile();
-
-  Fallible<void> append(std::string_view bytes);
-  Fallible<void> commit();
-
- private:
-  AtomicFile(std::string path, FileDescriptor fd) : path_(std::move(path)), fd_(std::move(fd)) {}
-  std::string path_;
-  FileDescriptor fd_;  // of the temporary file; closed after commit()
-};
-
 // The next three functions are atomic and durable. They return false, and touch nothing, if there is nothing to change.
 Fallible<bool> write_text(const std::string& path, std::string_view contents, FileMode mode = {});
 // An empty target removes the link.
