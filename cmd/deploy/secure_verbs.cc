@@ -46,8 +46,9 @@ bool is_foreign_file(const std::string& path) {
 
 Fallible<void> update_client_trust(const VerbCall& call, const std::vector<Authority>& trusted) {
   KZ_RETURN_IF_ERROR(write_text(authority_file_path(call), trust_store_text(trusted)));
-  const std::string path = client_file_path(call, kAdminUser);
-  if (const auto text = read_text(path); text && !text->empty() && !is_foreign_file(path)) {
+  std::error_code ignored;  // a link to the client file stays a link
+  const std::string path = std::filesystem::canonical(client_file_path(call, kAdminUser), ignored);
+  if (const auto text = read_text(path); text && is_client_file(*text)) {
     KZ_RETURN_IF_ERROR(write_text(path, with_client_trust(*text, trusted), kClientFileMode));
   }
   return {};

@@ -71,6 +71,20 @@ def test_no_command_touches_the_host_of_another_cluster(single, other_id):
     assert (single.pids(), single.installed_files()) == (pids, files)
 
 
+def test_client_file_behind_a_link_gets_the_current_ca(secure, tmp_path):
+    link, target = secure.dir / "client.properties", tmp_path / "client"
+    text = link.read_text()
+    link.rename(target)
+    link.symlink_to(target)
+    try:
+        target.write_text(re.sub(r"(?m)^(ssl.truststore.certificates=).*", r"\1old", text))
+        secure.deploy("apply")
+        assert link.is_symlink() and target.read_text() == text
+    finally:
+        target.write_text(text)
+        target.replace(link)
+
+
 def test_a_cluster_without_records_gets_its_id_from_the_next_apply(single):
     record = single.dir / "hosts/node1/kz/host.json"
     owner_files = list(single.dir.glob(OWNER_FILES))
