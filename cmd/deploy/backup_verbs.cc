@@ -37,6 +37,14 @@ Fallible<int> run_restore(const VerbCall& call) {
                    "check that the backup and the file belong together");
   }
   spec.cluster_id = snapshot.cluster_id();
+
+  // The snapshot has the dynamic settings that `apply` made from the file of that time. They would override today's
+  // file, even if it no longer has their keys.
+  const ClusterSpec earlier = read_spec_file(path + "/cluster.toml").value_or(ClusterSpec());
+  for (const HostSpec& host : earlier.hosts) {
+    if (host.broker) snapshot.drop_overrides(host.broker->id, host.broker->settings);
+  }
+
   KZ_RETURN_IF_ERROR(restore_backup(*call.connect(std::move(spec)), backup, std::move(snapshot), call.lock_owner(),
                                     call.run_options()));
   Fallible<int> applied = run_apply(call);

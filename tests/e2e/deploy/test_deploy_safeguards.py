@@ -164,6 +164,18 @@ def test_a_new_disk_is_used_when_the_operator_says_so(single):
     assert single.status()["healthy"]
 
 
+def test_a_restore_brings_back_no_live_change_of_an_earlier_file(single, tmp_path):
+    with edited(single.file, str):
+        single.set("kafka", "log.retention.ms", 3600000)
+        single.deploy("apply", "--yes")
+        single.deploy("backup", tmp_path / "backup")
+    single.deploy("apply", "--yes", "--accept-older-file")
+    single.deploy("stop", "--yes")
+    shutil.rmtree(single.dir / "hosts/node1/zookeeper/version-2")
+    single.deploy("restore", tmp_path / "backup", "--yes")
+    assert "log.retention.ms" not in single.tool("configs", "--describe", "--broker", 1)
+
+
 def test_destroy_deletes_only_what_kz_has_written(single):
     install = single.dir / "hosts/node1/kz"
     names = ["notes", "bin/kz-old", "tls/own.key", "broker/releases/README", "broker/logs/server.out.saved"]
