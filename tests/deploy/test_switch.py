@@ -48,7 +48,7 @@ def test_only_the_selected_server_starts_after_an_interrupted_switch(binary):
         launcher = machine.lab.argv(
             "nsenter", "--target", machine.init, "--all", "env", f"PATH=/opt/bin:{systemd_hosts.PATH}"
         )
-        host.connect(launcher=launcher).call("prepare", members=["node1"])
+        host.connect(launcher=launcher).call("prepare", members=["node1"], roles=["kZooKeeper", "kBroker"])
         host.upload(deploy_agent.FAKE_SERVER)
         host.agent.call(
             "stage", release={**host.release("kz"), "unit": UNIT.format(f"ConditionPathExists={CURRENT_BINARY}")}

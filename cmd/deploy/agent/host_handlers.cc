@@ -147,7 +147,7 @@ Fallible<CommandOutput> run_shell_command(const AgentSession& session, const Run
 
 void add_installation_handlers(Handlers& handlers, Channel& channel, const std::shared_ptr<HostHandlerState>& state) {
   handlers.add<PrepareHost>(Access::kChange, [](AgentSession& session, const PrepareHost& request) {
-    return done_if(prepare_host(session.host, request.members));
+    return done_if(prepare_host(session.host, request));
   });
   handlers.add<WriteRecord>(Access::kChange, [](AgentSession& session, const WriteRecord& request) {
     return done_if(write_record(session.host, request.record));

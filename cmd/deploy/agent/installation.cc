@@ -167,10 +167,10 @@ Fallible<void> check_install_dir_is_protected(const HostSpec& host) {
   return {};
 }
 
-Fallible<bool> prepare_host(const HostSpec& host, const std::vector<std::string>& members) {
+Fallible<bool> prepare_host(const HostSpec& host, const PrepareHost& request) {
   ChangeTracker changes;
   for (const Role role : kRoles) {
-    if (!host.has(role)) continue;
+    if (!host.has(role) || std::ranges::count(request.roles, role) == 0) continue;
     KZ_TRY(const Account account, provide_account(server_user(host, role), changes));
     KZ_RETURN_IF_ERROR(changes.add(make_directory(role_dir(host, role) + "/releases")));
     if (!account_can_access(account, role_dir(host, role), X_OK)) {
@@ -183,8 +183,8 @@ Fallible<bool> prepare_host(const HostSpec& host, const std::vector<std::string>
       KZ_RETURN_IF_ERROR(changes.add(provide_myid(host.zookeeper->data_dir, host.zookeeper->id, account)));
     }
   }
-  KZ_RETURN_IF_ERROR(
-      changes.add(write_text(members_path(host), boost::json::serialize(boost::json::value_from(members)) + "\n")));
+  KZ_RETURN_IF_ERROR(changes.add(
+      write_text(members_path(host), boost::json::serialize(boost::json::value_from(request.members)) + "\n")));
   return changes.changed;
 }
 

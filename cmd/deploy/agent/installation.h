@@ -14,7 +14,7 @@ namespace kz::deploy {
 Fallible<void> check_install_dir_is_protected(const HostSpec& host);
 
 // See PrepareHost. Returns false if nothing changed.
-Fallible<bool> prepare_host(const HostSpec& host, const std::vector<std::string>& members);
+Fallible<bool> prepare_host(const HostSpec& host, const PrepareHost& request);
 std::vector<std::string> read_members(const HostSpec& host);
 
 // Returns an empty record if there is none. An unreadable one is a failure, because it might name another cluster.

@@ -220,11 +220,8 @@ class Restore {
 
   // The restored data is that of the file's hosts, of which a new one may have taken the ids of a lost one.
   Fallible<void> forget_other_hosts() const {
-    return deployment_.for_each(deployment_.reachable(), [&](const HostSpec& host) -> Fallible<void> {
-      std::vector<std::string> members = facts_.hosts.at(host.name).members;
-      if (std::erase_if(members, [&](const std::string& name) { return host_named(spec_, name) == nullptr; }) > 0)
-        KZ_RETURN_IF_ERROR(deployment_.call(host.name, PrepareHost{members}));
-      return {};
+    return edit_members(deployment_, facts_, deployment_.reachable(), [this](HostNames& members) {
+      std::erase_if(members, [this](const std::string& name) { return host_named(spec_, name) == nullptr; });
     });
   }
 

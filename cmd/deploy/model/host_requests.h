@@ -62,8 +62,9 @@ struct PrepareHost {
   static constexpr const char* kName = "prepare";
   using Response = Done;
   std::vector<std::string> members{};
+  std::vector<Role> roles{Role::kZooKeeper, Role::kBroker};  // the disk of another role may be dead
 };
-BOOST_DESCRIBE_STRUCT(PrepareHost, (), (members))
+BOOST_DESCRIBE_STRUCT(PrepareHost, (), (members, roles))
 
 // Replaces the host's record.
 struct WriteRecord {

@@ -113,6 +113,18 @@ Fallible<void> claim_data_dirs(const Deployment& deployment, const ClusterFacts&
   return {};
 }
 
+Fallible<void> edit_members(const Deployment& deployment, const ClusterFacts& facts, const HostNames& hosts,
+                            const std::function<void(HostNames&)>& edit) {
+  return deployment.for_each(hosts, [&](const HostSpec& host) -> Fallible<void> {
+    const HostNames& known = facts.hosts.at(host.name).members;
+    PrepareHost request{known};
+    if (!known.empty()) request.roles.clear();  // a host without a list has yet to be prepared
+    edit(request.members);
+    if (request.members != known) KZ_RETURN_IF_ERROR(deployment.call(host.name, request));
+    return {};
+  });
+}
+
 Fallible<void> record_apply(const Deployment& deployment, ClusterFacts& facts) {
   return update_records(deployment, facts, [&](const HostSpec& host, const HostRecord&) {
     return record_after_apply(deployment.spec(), host, facts);

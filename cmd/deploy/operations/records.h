@@ -1,5 +1,6 @@
 // Writes the records of the hosts (model/host_record.h). The hosts must be locked, and `facts` is kept up to date.
 #pragma once
+#include <functional>
 #include <vector>
 
 #include "cmd/deploy/operations/deployment.h"
@@ -14,6 +15,10 @@ Fallible<void> claim_hosts(Deployment& deployment, ClusterFacts& facts);
 
 // Writes the owner files that the installed servers and the plan's staged releases lack.
 Fallible<void> claim_data_dirs(const Deployment& deployment, const ClusterFacts& facts, const Plan& plan);
+
+// Edits the list of members on each of the hosts, without touching their data directories. Does not update `facts`.
+Fallible<void> edit_members(const Deployment& deployment, const ClusterFacts& facts, const HostNames& hosts,
+                            const std::function<void(HostNames&)>& edit);
 
 // Records that the spec has been applied.
 Fallible<void> record_apply(const Deployment& deployment, ClusterFacts& facts);

@@ -28,6 +28,16 @@ constexpr int64_t kRegistrationExpiryMs = 30'000;
 
 std::string megabytes_text(int64_t bytes) { return fmt::format("{:.1f} MB", static_cast<double>(bytes) / 1e6); }
 
+// A broker without data can simply be uninstalled, but ZooKeeper would have to start for its vote.
+std::vector<std::string> unusable_dirs(const HostSpec& host, Role role, const HostFacts& found) {
+  std::vector<std::string> dirs;
+  if (role == Role::kZooKeeper && host.zookeeper) dirs = missing_data_dirs(host, role, found);
+  for (const DataDirFacts& dir : found.server(role).dirs) {
+    if (!dir.writable && found.server(role).current) dirs.push_back(dir.path);
+  }
+  return dirs;
+}
+
 class HostRemoval {
  public:
   HostRemoval(Deployment& deployment, const RemoveOptions& options)
@@ -125,8 +135,10 @@ class HostRemoval {
     Plan plan = plan_changes(remaining_, future, targets);
 
     // If the leaving server is stopped, start it: the old membership needs its vote for as long as any server uses it.
+    // With a dead disk it cannot start, and the others must do without that vote.
     const bool is_stopped = is_installed(Role::kZooKeeper) && !facts_.hosts.at(host_.name).zookeeper.running();
-    if (is_stopped && is_still_member()) {
+    if (is_stopped && is_still_member() &&
+        unusable_dirs(host_, Role::kZooKeeper, facts_.hosts.at(host_.name)).empty()) {
       plan.changes.insert(plan.changes.begin(), {.server = {host_.name, Role::kZooKeeper}, .kind = ChangeKind::kStart});
     }
     return plan;
@@ -241,9 +253,8 @@ class HostRemoval {
       const SetOverrides deletion{host_.broker->id,
                                   overrides_ended_by_restart(deployment_.spec(), facts_, {host_.name, Role::kBroker})};
       if (!deletion.changes.empty()) KZ_RETURN_IF_ERROR(deployment_.call_kafka(deletion));
+      KZ_RETURN_IF_ERROR(stop(Role::kBroker));
     }
-
-    if (is_installed(Role::kBroker)) KZ_RETURN_IF_ERROR(stop(Role::kBroker));
     if (!reachable_) KZ_RETURN_IF_ERROR(retire_broker());
 
     // A topic may have been created on the broker between the drain and the stop.
@@ -314,11 +325,7 @@ class HostRemoval {
     if (!removes_host()) return {};
     HostNames others = deployment_.reachable();
     std::erase(others, host_.name);
-    return deployment_.for_each(others, [this](const HostSpec& other) -> Fallible<void> {
-      HostNames members = facts_.hosts.at(other.name).members;
-      if (std::erase(members, host_.name) > 0) KZ_RETURN_IF_ERROR(deployment_.call(other.name, PrepareHost{members}));
-      return {};
-    });
+    return edit_members(deployment_, facts_, others, [this](HostNames& members) { std::erase(members, host_.name); });
   }
 
   Deployment& deployment_;
@@ -354,17 +361,10 @@ Fallible<void> lock_for_removal(Deployment& deployment, const std::string& leavi
   const HostFacts& found = facts.hosts.at(leaving);
   if (found.broker.running() || found.zookeeper.running()) return {};
 
-  // A broker without data can simply be uninstalled, but ZooKeeper would have to start for its vote.
-  std::vector<std::string> dead;
-  if (const HostSpec& host = deployment.host(leaving); host.zookeeper)
-    dead = missing_data_dirs(host, Role::kZooKeeper, found);
   for (const Role role : kRoles) {
-    for (const DataDirFacts& dir : found.server(role).dirs) {
-      if (!dir.writable && found.server(role).current) dead.push_back(dir.path);
-    }
+    for (const std::string& dir : unusable_dirs(deployment.host(leaving), role, found))
+      deployment.leave_out(leaving, {.message = fmt::format("{}: {} is unusable", leaving, dir)});
   }
-  if (!dead.empty())
-    deployment.leave_out(leaving, {.message = fmt::format("{}: {} is unusable", leaving, dead.front())});
   return {};
 }
 

@@ -27,10 +27,11 @@ bool needs_staging(const ServerChange& change) { return !change.target.id.empty(
 
 Fallible<void> stage_host(const Deployment& deployment, const ClusterFacts& facts, const Plan& plan,
                           const std::string& host) {
-  const HostFacts& found = facts.hosts.at(host);
-  KZ_RETURN_IF_ERROR(deployment.call(host, PrepareHost{found.members}));
   for (const ServerChange& change : plan.changes) {
     if (change.server.host != host || !needs_staging(change)) continue;
+    const PrepareHost prepare{facts.hosts.at(host).members, {change.server.role}};
+    KZ_RETURN_IF_ERROR(deployment.call(host, prepare));
+
     // The selected binary is installed only if the release uses it. A rollback uses an earlier one, which the host has
     // kept.
     const auto binary = facts.binaries.find(host);
@@ -46,14 +47,10 @@ Fallible<void> stage_host(const Deployment& deployment, const ClusterFacts& fact
 // Adds the hosts of the spec to each host's list of members. This comes after the staging, so that a new host that
 // cannot be prepared can simply be deleted from the file again.
 Fallible<void> record_members(const Deployment& deployment, const ClusterFacts& facts) {
-  return deployment.for_each(deployment.reachable(), [&](const HostSpec& host) -> Fallible<void> {
-    const HostNames& known = facts.hosts.at(host.name).members;
-    HostNames members = known;
-    for (const HostSpec& member : deployment.spec().hosts) {
-      if (std::ranges::count(known, member.name) == 0) members.push_back(member.name);
+  return edit_members(deployment, facts, deployment.reachable(), [&](HostNames& members) {
+    for (const HostSpec& host : deployment.spec().hosts) {
+      if (std::ranges::count(members, host.name) == 0) members.push_back(host.name);
     }
-    if (members != known) KZ_RETURN_IF_ERROR(deployment.call(host.name, PrepareHost{members}));
-    return {};
   });
 }
 

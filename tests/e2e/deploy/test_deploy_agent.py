@@ -34,7 +34,7 @@ def bare(kz, tmp_path):
 @pytest.fixture
 def host(bare):
     """A prepared host that runs the release "a" as its broker."""
-    bare.connect().call("prepare", members=["node1"])
+    bare.connect().call("prepare", members=["node1"], roles=["kZooKeeper", "kBroker"])
     bare.upload(FAKE_SERVER)
     bare.stage("a")
     bare.step("kStart", "a")
@@ -56,7 +56,7 @@ def test_invalid_requests_fail_without_ending_the_session(bare):
         assert "absolute path other than /" in agent.fails("open", cluster=bare.cluster(spec), host="node1")["message"]
 
     agent.call("open", cluster=bare.cluster(), host="node1")
-    assert "needs the host's lock" in agent.fails("prepare", members=[])["message"]
+    assert "needs the host's lock" in agent.fails("prepare", members=[], roles=["kZooKeeper", "kBroker"])["message"]
     assert (
         "needs the host's lock"
         in agent.fails("upload-binary", sha256=sha256(b"x\ny\n"), size_bytes=4, payload=b"x\ny\n")["message"]
@@ -144,7 +144,7 @@ def test_real_server_runs_from_the_agents_own_binary(bare):
     agent = bare.connect()
     binary = pathlib.Path(bare.kz).read_bytes()
     assert agent.call("install-binary", sha256=sha256(binary)) == {"installed": True, "changed": True}
-    agent.call("prepare", members=["node1"])
+    agent.call("prepare", members=["node1"], roles=["kZooKeeper", "kBroker"])
     # The other server never starts, so there is no quorum.
     config = (
         f"dataDir={bare.dir}/zookeeper\nclientPort={bare.port}\ninitLimit=5\nsyncLimit=5\nadmin.enableServer=false\n"
@@ -164,7 +164,7 @@ def test_real_server_runs_from_the_agents_own_binary(bare):
 
 
 def test_myid_is_read_as_the_server_reads_it(bare):
-    bare.connect().call("prepare", members=["node1"])
+    bare.connect().call("prepare", members=["node1"], roles=["kZooKeeper", "kBroker"])
     for text, expected in ("1x\n", None), (" 1 \r\nx", 1):
         (bare.dir / "zookeeper" / "myid").write_text(text)
         assert bare.facts("zookeeper")["dirs"][0].get("stored_id") == expected
@@ -172,7 +172,7 @@ def test_myid_is_read_as_the_server_reads_it(bare):
 
 def test_repeated_requests_change_nothing(host):
     pid = host.facts()["pid"]
-    assert not host.agent.call("prepare", members=["node1"])["changed"]
+    assert not host.agent.call("prepare", members=["node1"], roles=["kZooKeeper", "kBroker"])["changed"]
     assert not host.stage("a")
     host.step("kStart", "a")
     assert (host.facts()["pid"], host.releases()) == (pid, ("a", None, "a"))
