@@ -11,7 +11,6 @@
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
-#include <utility>
 
 #include "core/base/check.h"
 #include "core/base/result.h"
@@ -88,13 +87,13 @@ std::vector<std::string> list_directory(const std::string& path) {
 
 Fallible<bool> write_text(const std::string& path, std::string_view contents, FileMode mode) {
   if (struct stat info{}; ::lstat(path.c_str(), &info) == 0) {
+    const bool has_mode = (info.st_mode & 07777) == mode.permissions &&
+                          info.st_gid == mode.group.value_or(info.st_gid) &&
+                          info.st_uid == mode.owner.value_or(info.st_uid);
+    if ((has_mode || S_ISLNK(info.st_mode)) && read_text(path, contents.size()) == contents) return false;
     // The rename would replace a device, or a link such as /dev/stdout, instead of writing to it.
     if (!S_ISREG(info.st_mode))
       return failure(fmt::format("cannot write {}: it is not a regular file", path), "move it away");
-    if ((info.st_mode & 07777) == mode.permissions && info.st_gid == mode.group.value_or(info.st_gid) &&
-        info.st_uid == mode.owner.value_or(info.st_uid) && read_text(path, contents.size()) == contents) {
-      return false;
-    }
   }
 
   const std::string temporary = temporary_path_of(path);

@@ -85,6 +85,17 @@ def test_client_file_behind_a_link_gets_the_current_ca(secure, tmp_path):
         target.replace(link)
 
 
+def test_apply_accepts_a_link_to_the_current_ca(secure, tmp_path):
+    link, target = secure.dir / "cluster-ca.pem", tmp_path / "ca"
+    link.rename(target)
+    link.symlink_to(target)
+    try:
+        secure.deploy("apply")
+        assert link.is_symlink()
+    finally:
+        target.replace(link)
+
+
 def test_a_cluster_without_records_gets_its_id_from_the_next_apply(single):
     record = single.dir / "hosts/node1/kz/host.json"
     owner_files = list(single.dir.glob(OWNER_FILES))
