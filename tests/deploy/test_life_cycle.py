@@ -117,6 +117,9 @@ def test_rollback_restores_the_binary(cluster, binary):
 
 
 def test_restart_of_one_server(cluster):
+    # A unit that is a link must not keep the server from starting again.
+    unit = "/etc/systemd/system/" + unit_name("kafka2", "broker")
+    cluster.hosts["kafka2"].sh(f"mv {unit} /opt/ && ln -s /opt/$(basename {unit}) {unit}")
     cluster.deploy("restart", "--host", "kafka2", "--role", "broker", "--yes")
     assert cluster.rolling_restarts() == [("kafka2", "broker")]
 

@@ -78,6 +78,7 @@ class SystemdService final : public Service {
   }
 
   Fallible<void> enable() override {
+    KZ_RETURN_IF_ERROR(replace_link(path_, ""));  // the server may already be stopped, so a link must not be an error
     KZ_TRY(const bool written, write_text(path_, text_));
     if (!written) {
       KZ_TRY(UnitProperties shown, unit_properties(unit_, "UnitFileState,NeedDaemonReload,LoadState"));
