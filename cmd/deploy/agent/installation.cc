@@ -154,8 +154,8 @@ Fallible<void> check_install_dir_is_protected(const HostSpec& host) {
   for (const std::string& name : std::set{server_user(host, Role::kZooKeeper), server_user(host, Role::kBroker)}) {
     const Fallible<Account> account = find_account(name);
     if (!account || account->uid == 0) continue;
-    for (const char* below :
-         {"/bin", "/tls", "/broker/releases", "/broker/current", "/zookeeper/releases", "/zookeeper/current"}) {
+    for (const char* below : {"/bin", "/tls", "/broker/releases", "/broker/current", "/broker/current/kz",
+                              "/zookeeper/releases", "/zookeeper/current", "/zookeeper/current/kz"}) {
       const std::string part = replaceable_part(host.install_dir + below, *account);
       if (part.empty()) continue;
       return failure(fmt::format("the servers' user {} can change {}, and with it the programs that root runs from {}",

@@ -79,7 +79,7 @@ def test_names_cannot_leave_the_install_directory(host):
 
 
 @pytest.mark.root
-@pytest.mark.parametrize("below", ["bin", "broker", "broker/releases/a"])
+@pytest.mark.parametrize("below", ["bin", "broker", "broker/releases/a", "broker/current/kz"])
 def test_root_runs_nothing_that_the_servers_user_can_replace(host, below):
     host.agent.close()
     host.spec["user"] = "nobody"
