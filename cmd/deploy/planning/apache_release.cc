@@ -128,13 +128,18 @@ std::string spec_setting_names(const HostSpec& host, Role role) {
   return join(names, ", ");
 }
 
+// Whether the key limits a port to one address of its host.
+bool is_bind_address_key(std::string_view key) {
+  return key == "admin.serverAddress" || key == "kz.metrics.host" || key == "metricsProvider.httpHost" ||
+         key == "secureClientPortAddress";
+}
+
 // Whether the key belongs to one server, or to the migration, so that a new server must not get its value.
 bool stays_in_own_file(std::string_view key) {
   constexpr std::string_view kKeys[] = {
-      "advertised.listeners",     "broker.id.generation.enable", "kz.metrics.host",        "listeners",
-      "metricsProvider.httpHost", "admin.serverAddress",         "reserved.broker.max.id", "secureClientPortAddress",
-      kMessageFormatSetting,      kProtocolVersionSetting};
-  return std::ranges::count(kKeys, key) > 0;
+      "advertised.listeners",   "broker.id.generation.enable", "listeners",
+      "reserved.broker.max.id", kMessageFormatSetting,         kProtocolVersionSetting};
+  return is_bind_address_key(key) || std::ranges::count(kKeys, key) > 0;
 }
 
 // Keeps the lines of the adopted members that remain, and adds those of the new ones.
@@ -316,9 +321,10 @@ void check_new_server(const ClusterSpec& spec, const ClusterFacts& facts, const 
   std::vector<std::string> settings, variables;
   for (const std::string& name : *missing) {
     const bool known = role == Role::kZooKeeper || config::find_broker_or_listener_key(name) != nullptr;
+    const bool limits_port = is_bind_address_key(name) && !is_wildcard_address(setting_or(masked, name));
     if (name.starts_with('$')) {
       variables.push_back(name.substr(1));
-    } else if (name.starts_with("the listener ") || spec_settings(*model, role).contains(name) ||
+    } else if (name.starts_with("the listener ") || limits_port || spec_settings(*model, role).contains(name) ||
                keys_in_jvm_options(adopted).contains(name) || (known && setting_or(masked, name) == kSecretOnHost)) {
       settings.push_back(name);
     }
@@ -326,7 +332,7 @@ void check_new_server(const ClusterSpec& spec, const ClusterFacts& facts, const 
   if (!settings.empty()) {
     findings.push_back({cmd::Level::kProblem, where,
                         "the new server lacks what all adopted ones have: " + join(settings, ", "),
-                        "set it in the host's table in cluster.toml"});
+                        "set it in the host's table in cluster.toml, after you add that table if it is missing"});
   }
   if (!variables.empty()) {
     findings.push_back({cmd::Level::kWarning, where,

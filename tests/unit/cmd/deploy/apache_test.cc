@@ -464,6 +464,19 @@ TEST_CASE("finish: the brokers connect to the address on which ZooKeeper listens
   CHECK_FALSE(cluster.spec.hosts[1].zookeeper->settings.contains("clientPortAddress"));
 }
 
+TEST_CASE("finish: a new server is rejected until it has an address for a port that the others limit to one") {
+  AdoptedCluster cluster;
+  for (const char* host : {"h1", "h2", "h3"}) {
+    cluster.of({host, Role::kZooKeeper}).apache_config +=
+        "admin.serverPort=8081\nadmin.serverAddress=127.0.0.1\nmetricsProvider.httpHost=0.0.0.0\n";
+  }
+  cluster.finish();
+  cluster.add_host("zookeeper-id = 4");
+  CHECK(cluster.findings(cmd::Level::kProblem).contains("have: admin.serverAddress\n"));
+  cluster.spec.hosts[3].zookeeper->settings["admin.serverAddress"] = "127.0.0.1";
+  CHECK(cluster.findings(cmd::Level::kProblem) == "");
+}
+
 TEST_CASE("finish: dataLogDir becomes one of the server's data directories") {
   AdoptedCluster cluster;
   cluster.of({"h1", Role::kZooKeeper}).apache_config += "dataLogDir=/zk/txn/\n";
