@@ -487,6 +487,14 @@ Fallible<FinishedMigration> finished_migration(const ClusterSpec& spec, const Cl
       make_paths_absolute(install->directory, file, launch);
       // The reader of cluster.toml spells it this way too.
       if (file.contains("dataLogDir")) file["dataLogDir"] = absolute_from("/", file["dataLogDir"]);
+      // The brokers' zookeeper.connect follows from clientPortAddress, which a server's own line can set too.
+      if (auto members = ensemble_of(file); members && role == Role::kZooKeeper) {
+        if (const auto& client = members->servers[host.zookeeper->id].client;
+            client && !is_wildcard_address(client->host)) {
+          file["clientPort"] = std::to_string(client->port);
+          file["clientPortAddress"] = client->host;
+        }
+      }
       Settings& in_spec = role == Role::kBroker ? host.broker->settings : host.zookeeper->settings;
       in_spec.merge(take_spec_settings(role, file, is_valid));
       const std::string text = properties_text(file);

@@ -464,6 +464,14 @@ TEST_CASE("finish: the brokers connect to the address on which ZooKeeper listens
   CHECK_FALSE(cluster.spec.hosts[1].zookeeper->settings.contains("clientPortAddress"));
 }
 
+TEST_CASE("finish: the client address in a server's own line counts as clientPortAddress") {
+  AdoptedCluster cluster;
+  cluster.of({"h1", Role::kZooKeeper}).apache_config += "server.1=h1:2888:3888;10.0.0.1:2181\n";
+  cluster.of({"h2", Role::kZooKeeper}).apache_config += "server.2=h2:2888:3888;2181\n";
+  cluster.finish();
+  CHECK(cluster.settings("h3").at("zookeeper.connect") == "10.0.0.1:2181,h2:2181,h3:2181/kafka");
+}
+
 TEST_CASE("finish: a new server is rejected until it has an address for a port that the others limit to one") {
   AdoptedCluster cluster;
   for (const char* host : {"h1", "h2", "h3"}) {
