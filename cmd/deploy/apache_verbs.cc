@@ -49,7 +49,11 @@ Fallible<int> run_migration_check(const VerbCall& call, Deployment& deployment) 
 }
 
 Fallible<void> save_finished_spec(const VerbCall& call, const ClusterSpec& spec, bool dry_run) {
-  const std::string path = call.spec_path(), earlier = path + ".before-finish";
+  const std::string path = call.spec_path();
+  // The brokers and ZooKeeper can be finished in two runs, and only the first copy has the operator's comments.
+  std::string earlier = path + ".before-finish";
+  for (int number = 2; storage::posix_fs().exists(earlier); ++number)
+    earlier = fmt::format("{}.before-finish-{}", path, number);
   KZ_TRY(const ClusterSpec readable, parse_spec_of_file(path, spec_text(spec)));
   if (dry_run) return reject_only_problems(call.frontend, check_spec(readable));
   KZ_TRY(const std::string text, read_spec_text(path));

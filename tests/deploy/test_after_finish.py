@@ -1,0 +1,34 @@
+"""`migrate --finish`, and a new host after it, on a pseudo cluster whose ZooKeeper server counts as migrated."""
+
+import contextlib
+import getpass
+
+import pytest
+
+from kzlib.deploy.pseudo_cluster import PseudoCluster
+
+SUPER_DIGEST = "DigestAuthenticationProvider.superDigest"
+
+
+@pytest.fixture(scope="module")
+def finished(kz, tmp_path_factory):
+    with contextlib.closing(PseudoCluster(kz, tmp_path_factory.mktemp("finished"), 1)) as cluster:
+        cluster.deploy("apply")
+        server, config = cluster.dir / "hosts/node1/kz/zookeeper", cluster.dir / "apache/zoo.cfg"
+        config.parent.mkdir()
+        config.write_text((server / "current/zoo.cfg").read_text() + f"{SUPER_DIGEST}=super:x\n")
+        # The release and the options of a stopped server are read from its home.
+        (config.parent / "zookeeper-3.8.4.jar").touch()
+        (config.parent / "bin").mkdir()
+        (config.parent / "bin/zkServer.sh").touch(0o755)
+        with cluster.file.open("a") as file:
+            file.write(f'[hosts.node1.apache-zookeeper]\nconfig = "{config}"\nhome = "{config.parent}"\n')
+            file.write(f'user = "{getpass.getuser()}"\ndirectory = "/"\n')
+        (cluster.dir / "cluster.toml.before-finish").write_text("# of the brokers' run")
+        cluster.deploy("migrate", "--finish", "--yes", "--accept-outage")
+        yield cluster
+
+
+def test_finish_keeps_the_copy_of_an_earlier_run(finished):
+    assert (finished.dir / "cluster.toml.before-finish").read_text() == "# of the brokers' run"
+    assert "apache-zookeeper" in (finished.dir / "cluster.toml.before-finish-2").read_text()
