@@ -104,7 +104,7 @@ class HostReplacement {
   }
 
   // The phases ask no questions, so the one question must cover the other edits of the file that they carry out.
-  Fallible<void> show_other_changes(Deployment& deployment, ClusterFacts facts) const {
+  Fallible<void> show_other_changes(const Deployment& deployment, ClusterFacts facts) const {
     ClusterSpec before = deployment.spec();
     const HostFacts& added = facts.hosts.at(new_);
     if (added.returned || (!added.zookeeper.current && !added.broker.current)) {
@@ -112,7 +112,6 @@ class HostReplacement {
       facts.hosts.erase(new_);
       for (auto& entry : facts.hosts) std::erase(entry.second.members, new_);
     }
-    KZ_RETURN_IF_ERROR(select_binaries(deployment, facts));
     KZ_TRY(Plan plan, wanted_plan(before, facts, false));
     for (ServerChange& change : plan.changes) {
       std::erase_if(change.differences, [](const Difference& difference) {
@@ -160,7 +159,11 @@ class HostReplacement {
       return failure(fmt::format("{} has no {}-id, so it cannot replace {}", new_, role_name(role), old_),
                      "add the key to its table, or use `kz deploy remove`");
     }
-    return {};
+    // The phases would check the new ZooKeeper server only after the replicas have moved.
+    KZ_TRY(const Targets targets, wanted_releases(spec, facts));
+    cmd::Findings findings;
+    check_adopted_targets(spec, facts, targets, findings);
+    return reject_only_problems(call_.frontend, findings);
   }
 
   // Checks, asks, and adds the new host to the file.
@@ -176,6 +179,7 @@ class HostReplacement {
     KZ_RETURN_IF_ERROR(reject_only_problems(call_.frontend, check_spec(spec)));
     KZ_TRY(const auto deployment, connect(spec));
     KZ_TRY(facts, gather_facts(*deployment));
+    KZ_RETURN_IF_ERROR(select_binaries(*deployment, facts));
     KZ_RETURN_IF_ERROR(check_hosts_allow(*deployment, facts));
     const HostFacts& added = facts.hosts.at(new_);
     broker_running_ = added.broker.running();

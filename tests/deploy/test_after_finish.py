@@ -32,3 +32,15 @@ def finished(kz, tmp_path_factory):
 def test_finish_keeps_the_copy_of_an_earlier_run(finished):
     assert (finished.dir / "cluster.toml.before-finish").read_text() == "# of the brokers' run"
     assert "apache-zookeeper" in (finished.dir / "cluster.toml.before-finish-2").read_text()
+
+
+def test_replace_checks_the_new_zookeeper_server_before_any_change(finished):
+    finished.add_host(2)
+    refusal = finished.deploy("replace", "node1", "node2", "--yes", check=1)
+    assert SUPER_DIGEST in refusal.stdout + refusal.stderr
+    assert not (finished.dir / "hosts/node2/kz/broker/current").exists()
+
+    with finished.file.open("a") as file:
+        file.write(f'zookeeper."{SUPER_DIGEST}" = "super:x"\n')
+    finished.deploy("replace", "node1", "node2", "--yes", "--accept-outage")
+    assert {host for host, _ in finished.pids()} == {"node2"}
