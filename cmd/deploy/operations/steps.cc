@@ -158,7 +158,7 @@ Fallible<void> require_safe_stop(const Deployment& deployment, const HostNames& 
     if (frontend.monotonic_ms() >= end_ms) {
       return failure(state->summary,
                      fmt::format("repair the other servers; to stop it anyway, run `kz deploy stop --host {} --role {} "
-                                 "--accept-outage`",
+                                 "--accept-outage`, with --kill if it hangs",
                                  join(hosts, ","), role_name(role)));
     }
     frontend.progress(state->summary);

@@ -99,8 +99,8 @@ Fallible<bool> ensemble_is_idle(Roll& roll) {
     if (!watch.grace_has_ended()) return watch.waiting(view);
     if (idle) return Poll{.done = true};
     return failure("cannot check whether ZooKeeper is serving, because a running server does not respond",
-                   "`kz deploy status` shows which; to go on, run `kz deploy stop --role zookeeper --accept-outage` "
-                   "and then this command again");
+                   "`kz deploy status` shows which; to go on, run `kz deploy stop --role zookeeper --accept-outage`, "
+                   "with --kill if it hangs, and then this command again");
   }));
   return idle;
 }
