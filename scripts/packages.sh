@@ -38,7 +38,7 @@ case $task in
   ui) wanted="$interop chromium fonts-inter fonts-jetbrains-mono fonts-noto-cjk" ;;
   clang) wanted="$test libjemalloc-dev clang-19 lld-19 clang-tidy-19 libclang-rt-19-dev llvm-19" ;;
   systemd) wanted="$test $release systemd adduser lintian" ;;
-  deploy) wanted="$interop systemd openssh-client openssh-server sudo nftables" ;;
+  deploy) wanted="$interop systemd openssh-client openssh-server sudo nftables libkeyutils-dev libjemalloc-dev" ;;  # the archives quote their licenses
   kubernetes) wanted="$test $image podman crun netavark iptables conntrack containerd runc containernetworking-plugins" ;;
   image) wanted=$image ;;
   containers) wanted="$interop $image podman crun netavark aardvark-dns iptables docker-compose docker.io" ;;
