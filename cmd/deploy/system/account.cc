@@ -1,7 +1,9 @@
 #include "cmd/deploy/system/account.h"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <grp.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -57,7 +59,10 @@ Fallible<Account> find_account(const std::string& name) {
 }
 
 Fallible<Account> create_account(const std::string& name) {
-  // These fail if the group exists, or if the agent of another host on this machine has just created the user.
+  // The agents of the hosts on this machine take turns, because a concurrent useradd gives the user another uid. It
+  // fails if the user already exists. useradd locks this file with fcntl(), which flock() does not affect.
+  const FileDescriptor turn(::open("/etc/.pwd.lock", O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
+  ::flock(turn.get(), LOCK_EX);
   Fallible<std::string> created = run_checked({"groupadd", "--system", "--force", "--", name});
   if (created) {
     created = run_checked({"useradd", "--system", "--gid", name, "--no-create-home", "--home-dir", "/nonexistent",

@@ -79,6 +79,17 @@ def test_names_cannot_leave_the_install_directory(host):
 
 
 @pytest.mark.root
+def test_the_hosts_of_a_machine_take_turns_to_create_a_user(bare):
+    useradd = '! flock --nonblock /etc/.pwd.lock true && echo "it is my turn" >&2; exit 1'
+    for name, script in {"groupadd": "", "useradd": useradd}.items():
+        (bare.dir / name).write_text(f"#!/bin/sh\n{script}\n")
+        (bare.dir / name).chmod(0o755)
+    bare.spec["user"] = "kz-no-such-user"
+    agent = bare.connect(env={"PATH": f"{bare.dir}:{os.environ['PATH']}"})
+    assert "it is my turn" in agent.fails("prepare", members=[], roles=["kBroker"])["message"]
+
+
+@pytest.mark.root
 @pytest.mark.parametrize("below", ["bin", "broker", "broker/releases/a", "broker/current/kz"])
 def test_root_runs_nothing_that_the_servers_user_can_replace(host, below):
     host.agent.close()
