@@ -39,10 +39,11 @@ Fallible<ZooKeeperData> find_zookeeper_data(const HostSpec& host) {
   KZ_TRY(Account owner, find_account(server_user(host, Role::kZooKeeper)));
   std::vector<std::string> dirs = data_dirs(host, Role::kZooKeeper);
   if (const ApacheInstall* install = apache_install(host, Role::kZooKeeper); install != nullptr && dirs.size() == 1) {
-    const ApacheServer server = describe_apache_server(host, Role::kZooKeeper, *install);
-    const std::string logs = setting_or(parse_settings(server.config), "dataLogDir", dirs.front());
-    if (absolute_from(install->directory, logs) != dirs.front())
-      dirs.push_back(absolute_from(install->directory, logs));
+    const Settings file = parse_settings(describe_apache_server(host, Role::kZooKeeper, *install).config);
+    if (file.empty() && !install->finished)
+      return failure("cannot read " + install->config, "see \"Finish the migration\" in docs/migration.md");
+    const std::string logs = absolute_from(install->directory, setting_or(file, "dataLogDir", dirs.front()));
+    if (logs != dirs.front()) dirs.push_back(logs);
   }
   return ZooKeeperData{std::move(dirs), std::move(owner)};
 }
