@@ -10,9 +10,10 @@ from kzlib.deploy.pseudo_cluster import PseudoCluster
 SUPER_DIGEST = "DigestAuthenticationProvider.superDigest"
 
 
-@pytest.fixture(scope="module")
-def finished(kz, tmp_path_factory):
-    with contextlib.closing(PseudoCluster(kz, tmp_path_factory.mktemp("finished"), 1)) as cluster:
+@contextlib.contextmanager
+def migrated(kz, directory, count):
+    """Only the ZooKeeper server of node1 is an adopted one."""
+    with contextlib.closing(PseudoCluster(kz, directory, count)) as cluster:
         cluster.deploy("apply")
         server, config = cluster.dir / "hosts/node1/kz/zookeeper", cluster.dir / "apache/zoo.cfg"
         config.parent.mkdir()
@@ -24,6 +25,12 @@ def finished(kz, tmp_path_factory):
         with cluster.file.open("a") as file:
             file.write(f'[hosts.node1.apache-zookeeper]\nconfig = "{config}"\nhome = "{config.parent}"\n')
             file.write(f'user = "{getpass.getuser()}"\ndirectory = "/"\n')
+        yield cluster
+
+
+@pytest.fixture(scope="module")
+def finished(kz, tmp_path_factory):
+    with migrated(kz, tmp_path_factory.mktemp("finished"), 1) as cluster:
         (cluster.dir / "cluster.toml.before-finish").write_text("# of the brokers' run")
         cluster.deploy("migrate", "--finish", "--yes", "--accept-outage")
         yield cluster
@@ -32,6 +39,22 @@ def finished(kz, tmp_path_factory):
 def test_finish_keeps_the_copy_of_an_earlier_run(finished):
     assert (finished.dir / "cluster.toml.before-finish").read_text() == "# of the brokers' run"
     assert "apache-zookeeper" in (finished.dir / "cluster.toml.before-finish-2").read_text()
+
+
+def test_finish_covers_the_servers_that_were_added_before_it(kz, tmp_path):
+    with migrated(kz, tmp_path, 3) as cluster:
+        config = tmp_path / "hosts/node2/kz/zookeeper/current/zoo.cfg"
+        before = config.read_text()
+        assert "run `kz deploy migrate --finish`" in cluster.deploy("plan", check=1).stderr
+        cluster.deploy("migrate", "--finish", "--yes", "--accept-outage")
+        assert config.read_text() == before
+        assert "No changes." in cluster.deploy("plan").stdout
+
+
+def test_backup_needs_the_file_that_may_name_the_directory_of_the_logs(kz, tmp_path):
+    with migrated(kz, tmp_path, 1) as cluster:
+        (tmp_path / "apache/zoo.cfg").unlink()
+        assert "cannot read" in cluster.deploy("backup", tmp_path / "backup", check=1).stderr
 
 
 def test_replace_checks_the_new_zookeeper_server_before_any_change(finished):

@@ -365,7 +365,7 @@ Fallible<void> finish_migration(Deployment& deployment, const MigrationOptions& 
 
   // A dry run finds the files that must be copied out of Apache's directories. The new releases use those copies.
   // kKzOnly gives them kz's highest protocol version. A ZooKeeper server that is still Apache's is left as it is.
-  KZ_RETURN_IF_ERROR(wanted_releases(spec, facts, Implementation::kKz));  // all of Apache's files are still readable
+  KZ_RETURN_IF_ERROR(wanted_releases(spec, facts, Implementation::kKzOnly));  // Apache's files are still readable
   KZ_TRY(const cmd::Findings files, take_over_files(deployment, facts, true));
   KZ_RETURN_IF_ERROR(reject_problems(frontend, files));
   KZ_TRY(FinishedMigration next, finished_migration(spec, facts, is_valid));

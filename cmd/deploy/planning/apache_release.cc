@@ -123,9 +123,7 @@ Fallible<void> check_location(const HostSpec& host, Role role, const Settings& s
 }
 
 std::string spec_setting_names(const HostSpec& host, Role role) {
-  std::vector<std::string> names;
-  for (const auto& [key, value] : spec_settings(host, role)) names.push_back(key);
-  return join(names, ", ");
+  return join(spec_settings(host, role), ", ", [](const auto& entry) { return entry.first; });
 }
 
 // Whether the key limits a port to one address of its host.
@@ -404,8 +402,10 @@ Fallible<Release> release_in_adopted_cluster(const ClusterSpec& spec, const Clus
                    "remove it; the cluster keeps the security settings of Apache's files");
   }
   if (install == nullptr) {
-    if (is_migrating(spec, role) || is_migrating(spec, Role::kBroker)) return added_too_early(host, role);
-    return sealed(std::move(rendered));
+    if (!is_migrating(spec, role) && !is_migrating(spec, Role::kBroker)) return sealed(std::move(rendered));
+    if (!adopted_facts(facts, host, role).current) return added_too_early(host, role);
+    if (implementation == Implementation::kKzOnly) return sealed(std::move(rendered));
+    return failure(host.name + " was added before the migration was finished", "run `kz deploy migrate --finish`");
   }
   const ServerFacts& source = adopted_facts(facts, host, role);
   if (install->finished && (source.apache_config.empty() || source.apache_launch.version.empty())) {
@@ -417,7 +417,8 @@ Fallible<Release> release_in_adopted_cluster(const ClusterSpec& spec, const Clus
   }
   if (source.apache_config.empty()) {
     return failure(fmt::format("{}: cannot read {}", host.name, install->config),
-                   "restore the file, or correct `config` in cluster.toml");
+                   "restore the file, or correct `config` in cluster.toml; if kz 0.3.0 has finished the migration, see "
+                   "\"Finish the migration\" in docs/migration.md");
   }
   Settings settings = adopted_settings(facts, host, role);
   for (const auto& [key, value] : spec_settings(host, role)) settings[key] = value;
@@ -477,14 +478,16 @@ Fallible<FinishedMigration> finished_migration(const ClusterSpec& spec, const Cl
     for (const Role role : kRoles) {
       if (!host.has(role) || !is_migrating(spec, role) || selects_apache(host, role, facts)) continue;
       std::optional<ApacheInstall>& install = role == Role::kBroker ? host.broker->apache : host.zookeeper->apache;
-      if (!install) return added_too_early(host, role);
-      if (install->finished) continue;
       HostFacts& found = next.facts.hosts.at(host.name);
       ServerFacts& server = role == Role::kBroker ? found.broker : found.zookeeper;
+      Settings& in_spec = role == Role::kBroker ? host.broker->settings : host.zookeeper->settings;
+      if (!install && !server.current) return added_too_early(host, role);
+      if (install && install->finished) continue;
 
-      Settings file = adopted_settings(facts, host, role);
+      // A server that kz 0.3.0 has added becomes an ordinary one, with the settings that it runs with.
+      Settings file = install ? adopted_settings(facts, host, role) : release_settings(*server.current);
       ApacheLaunch launch = server.apache_launch;
-      make_paths_absolute(install->directory, file, launch);
+      if (install) make_paths_absolute(install->directory, file, launch);
       // The reader of cluster.toml spells it this way too.
       if (file.contains("dataLogDir")) file["dataLogDir"] = absolute_from("/", file["dataLogDir"]);
       // The brokers' zookeeper.connect follows from clientPortAddress, which a server's own line can set too.
@@ -495,8 +498,8 @@ Fallible<FinishedMigration> finished_migration(const ClusterSpec& spec, const Cl
           file["clientPortAddress"] = client->host;
         }
       }
-      Settings& in_spec = role == Role::kBroker ? host.broker->settings : host.zookeeper->settings;
       in_spec.merge(take_spec_settings(role, file, is_valid));
+      if (!install) continue;
       const std::string text = properties_text(file);
       server.apache_config = "# The settings in cluster.toml override these. After a change, run `kz deploy apply`." +
                              text.substr(text.find('\n'));
@@ -531,7 +534,8 @@ void check_adopted_targets(const ClusterSpec& spec, const ClusterFacts& facts, c
     }
     if (target.apache) {
       check_return_to_apache(spec, facts, host, server.role, findings);
-    } else if (apache_install(host, server.role) == nullptr && (!found.current || found.current->apache)) {
+    } else if (apache_install(host, server.role) == nullptr &&
+               (!found.current || found.current->apache || is_migrating(spec, server.role))) {
       check_new_server(spec, facts, where, target, findings);
     }
   }
