@@ -75,14 +75,7 @@ TABLES = {  # name in page.md: {metric: label}
     },
 }
 LABELS = {metric: label for table in TABLES.values() for metric, label in table.items()}
-README = (
-    "load.flood.records_s",
-    "load.rate-1000.cpu_us",
-    "leader.kill_s",
-    "leader.freeze_s",
-    "controller.2000.memory_mb",
-    "tools.command_ms",
-)
+README = "load.flood.records_s", "leader.kill_s", "leader.freeze_s", "controller.2000.memory_mb", "tools.command_ms"
 
 
 def number(value):
@@ -126,10 +119,32 @@ def markdown(headings, rows):
     return "\n".join(f"| {' | '.join(line)} |" for line in lines)
 
 
-def table(samples, metrics, with_range=True):
+def row(samples, metric, systems, with_range=True):
+    text = lambda system: cell(metric, samples.get((metric, system)), with_range) + remarks(samples, metric, system)
+    return [LABELS[metric], *map(text, systems)]
+
+
+def table(samples, metrics):
     systems = [system for system in SYSTEMS if any(samples.get((metric, system)) for metric in metrics)]
-    text = lambda metric, s: cell(metric, samples.get((metric, s)), with_range) + remarks(samples, metric, s)
-    return markdown([SYSTEMS[s] for s in systems], [[LABELS[m], *(text(m, s) for s in systems)] for m in metrics])
+    return markdown([SYSTEMS[s] for s in systems], [row(samples, metric, systems) for metric in metrics])
+
+
+def steady_cpu_row(samples):
+    """Gives the range of the medians over the steady loads, except those that were disturbed or missed their rate."""
+    metrics = [m for m in TABLES["cpu"] if not remarks(samples, m, "kz") and not remarks(samples, m, "apache")]
+    if not metrics:
+        return ["CPU time per record, under steady loads", "not measured", "not measured"]
+
+    ours = [statistics.median(samples[metric, "kz"]) for metric in metrics]
+    ratios = [statistics.median(samples[metric, "apache"]) / own for metric, own in zip(metrics, ours)]
+    span = lambda values: f"{number(min(values))} to {number(max(values))}"
+    label = f"CPU time per record, across {len(metrics)} steady loads"
+    return [label, f"{span(ours)} µs", f"{span(ratios)} times as much"]
+
+
+def readme_table(samples):
+    peak, *others = (row(samples, metric, ("kz", "apache"), with_range=False) for metric in README)
+    return markdown(["kz", "Apache"], [peak, steady_cpu_row(samples), *others])
 
 
 def floor_table(samples):
@@ -199,7 +214,7 @@ def write(repository, samples, setup):
 
     readme = repository / "README.md"
     summary = (
-        f"{table(samples, README, with_range=False)}\n\n"
+        f"{readme_table(samples)}\n\n"
         f"Medians beside Apache Kafka {setup['kafka']}, on a machine with {setup['cores']} cores that also ran the "
         "clients. The [benchmarks](docs/benchmarks.md)\nhave the method, the ranges, ZooKeeper beside etcd, and where "
         "kz is not ahead.\n"

@@ -83,6 +83,19 @@ def test_controller_failover(kz, bench):
     assert samples.keys() == {"memory_mb", "leaders_s", "isrs_s", "in_sync_s"} and min(samples.values()) > 0
 
 
+def test_the_readme_has_the_range_of_cpu_time_without_disturbed_loads(bench):
+    page = bench("page")
+    samples = {}
+    for name, apache_us in zip(page.LOADS, [900, 800, 120, 150, 200, 280], strict=True):
+        samples[f"load.{name}.cpu_us", "kz"], samples[f"load.{name}.cpu_us", "apache"] = [100], [apache_us]
+        samples |= {(f"load.{name}.records_s", system): [50000] for system in ("kz", "apache")}
+    samples["load.rate-1000.cpu_us.disturbed", "apache"] = ["JIT compilation"]
+    samples["load.wide.records_s", "apache"] = [592]
+
+    label, _, apache = page.steady_cpu_row(samples)
+    assert "4 steady loads" in label and apache == "1.2 to 2.8 times as much"
+
+
 def test_the_page_shows_medians_ranges_and_where_kz_is_not_ahead(bench, tmp_path):
     page = bench("page")
     plotted = [f"load.rate-{rate}.{m}" for rate in page.RATES for m in ("records_s", "cpu_us", "p50_ms", "p99_ms")]
