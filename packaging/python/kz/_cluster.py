@@ -14,6 +14,7 @@ import subprocess
 import tempfile
 import threading
 import urllib.parse
+import weakref
 from collections.abc import Callable, Mapping
 from typing import IO, Any
 
@@ -33,6 +34,20 @@ _INHERITED_VARIABLES = (
     "PATH", "TMPDIR", "LD_LIBRARY_PATH", "ASAN_OPTIONS", "LSAN_OPTIONS", "TSAN_OPTIONS", "UBSAN_OPTIONS",
     "KZ_ASSERT_NONBLOCKING",
 )  # fmt: skip
+
+# The pipes whose closing ends a cluster.
+_input_pipes: weakref.WeakSet[IO[bytes]] = weakref.WeakSet()
+
+
+def _release_input_pipes() -> None:
+    """Keeps a forked child from holding the pipes open. Their file objects still need valid file descriptors."""
+    for pipe in _input_pipes:
+        if not pipe.closed:
+            with open(os.devnull, "wb") as null:
+                os.dup2(null.fileno(), pipe.fileno(), inheritable=False)
+
+
+os.register_at_fork(after_in_child=_release_input_pipes)
 
 
 class ClusterError(RuntimeError):
@@ -298,7 +313,8 @@ class Cluster:
         resources.enter_context(process)
         resources.callback(_end_process, process)
 
-        assert process.stdout
+        assert process.stdin and process.stdout
+        _input_pipes.add(process.stdin)
         with selectors.DefaultSelector() as selector:
             selector.register(process.stdout, selectors.EVENT_READ)
             if not selector.select(self._timeout):
@@ -451,7 +467,7 @@ def _poll_during(wait: Callable[[], object], poll: Callable[[], object]) -> None
 
 
 def _end_process(process: subprocess.Popen[bytes]) -> None:
-    """Uses signals, because the pipe does not close while a forked child of this process has a copy of it."""
+    """Uses signals, because the pipe does not close while a child that C code has forked has a copy of it."""
     process.terminate()
     try:
         process.wait(_STOP_SECONDS)

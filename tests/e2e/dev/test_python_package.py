@@ -37,6 +37,24 @@ def test_the_files_and_the_variables_of_the_user_have_no_effect(start_dev, tmp_p
     assert "running" in cluster.run("dev", "status")
 
 
+def test_a_forked_child_does_not_keep_the_cluster_of_a_killed_test(kz, tmp_path):
+    script = (
+        "import kz, os, sys\n"
+        "cluster = kz.Cluster(binary=sys.argv[1])\n"
+        "if os.fork() == 0:\n"
+        "    print(cluster.data_dir, flush=True)\n"
+        "sys.stdin.read()\n"
+        "os._exit(0)\n"
+    )
+    env = {**os.environ, "PYTHONPATH": str(kzlib.REPO / "packaging/python"), "TMPDIR": str(tmp_path)}
+    command = [sys.executable, "-c", script, kz]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=env) as test:
+        data_dir = test.stdout.readline().strip()
+        assert os.path.exists(data_dir)
+        test.kill()
+        kzlib.wait_for("the cluster to delete its data", lambda: not os.path.exists(data_dir))
+
+
 def test_the_log_outlives_a_crash_and_the_data_does_not(start_dev):
     cluster = start_dev()
     last_line = cluster.log().splitlines()[-1]
