@@ -23,7 +23,7 @@ class OrdersTest {
       // The broker stores the next order, but the producer gets no response and sends it again.
       var rule = kz.post("faults", Map.of("api", "produce", "topic", "orders", "drop_response", true, "times", 1));
       placeOrder(producer, "milk");
-      kz.get("wait-fault?id=" + rule.at("/fault/id"));
+      kz.get("wait-fault?id=" + KzCluster.field(rule, "id"));
 
       kz.post("servers", Map.of("action", "restart", "server", "leader:orders-0"));
       assertEquals(2, placeOrder(producer, "sugar"));
