@@ -94,7 +94,7 @@ constexpr Option kOptions[] = {
     {.name = "override",
      .kind = ArgKind::kString,
      .metavar = "KEY=VALUE",
-     .help = "A setting for the brokers. It overrides --config.",
+     .help = "A setting for the brokers. It overrides --config. An unknown key is an error.",
      .repeatable = true},
     {"ephemeral", ArgKind::kFlag, "",
      "Start a cluster for one test: with free ports, the HTTP API, a temporary directory, and without kz.toml. Prints "
@@ -235,6 +235,21 @@ int print_dev_error(const std::string& why) {
   return 1;
 }
 
+// A broker only warns of an unknown key, and nobody reads the log of a test that passes.
+Fallible<void> check_key_is_known(const config::ConfigMap& setting) {
+  config::ServerProperties alone;
+  alone.add("", config::ConfigMap{{"zookeeper.connect", "localhost"}});
+  alone.add("--override", setting);
+  const auto loaded = config::load_config(alone);
+  if (!loaded) return {};  // the broker judges the value, together with the other settings
+
+  constexpr std::string_view kIgnored = " and is ignored";
+  for (std::string mistake : loaded->mistakes) {
+    if (mistake.contains("is not a known key")) return failure(mistake.erase(mistake.rfind(kIgnored), kIgnored.size()));
+  }
+  return {};
+}
+
 Fallible<config::ServerProperties> read_config(const std::string& file, const std::vector<std::string>& overrides) {
   config::ServerProperties properties;
   if (!file.empty()) {
@@ -248,7 +263,9 @@ Fallible<config::ServerProperties> read_config(const std::string& file, const st
   for (const std::string& setting : overrides) {
     const size_t equals = setting.find('=');
     if (equals == 0 || equals == std::string::npos) return failure("--override '" + setting + "': expected KEY=VALUE");
-    properties.add("--override", config::ConfigMap{{setting.substr(0, equals), setting.substr(equals + 1)}});
+    const config::ConfigMap entry{{setting.substr(0, equals), setting.substr(equals + 1)}};
+    KZ_RETURN_IF_ERROR(check_key_is_known(entry));
+    properties.add("--override", entry);
   }
 
   for (const char* key : {"listeners", "advertised.listeners", "advertised.host.name", "advertised.port"}) {

@@ -72,6 +72,7 @@ def test_a_pipe_that_closes_during_the_start_leaves_nothing(kz, temporary):
         ("--topic t:1:2", subprocess.PIPE, "cannot create the topic t"),
         ("--override num.partitions=many", subprocess.PIPE, "num.partitions"),
         ("--override num.partitions", subprocess.PIPE, "expected KEY=VALUE"),
+        ("--override num.partition=3", subprocess.PIPE, "is not a known key; did you mean num.partitions?"),
         ("--data-dir kept", subprocess.PIPE, "cannot be combined with --data-dir"),
         ("", subprocess.DEVNULL, "give it a pipe"),
     ],
