@@ -3,12 +3,14 @@
 #include "cmd/dev/cluster/dev_broker.h"
 #include "core/broker/group/coordinator.h"
 #include "core/kafka/consumer_protocol.h"
+#include "core/kafka/record/batch.h"
 #include "core/text/join.h"
 
 namespace kz::dev {
 namespace {
 
 constexpr Duration kCoordinatorTimeout = ms(30'000);
+constexpr int64_t kLagReadBytes = 256 << 10;
 
 void add_consumer_members(const broker::ConsumerGroup::Description& group, GroupStatus& out) {
   out.state = group.group_state;
@@ -111,11 +113,23 @@ Fallible<void> check_positions(DevCluster& cluster, const std::string& group, co
     if (leader == kNoLeader) continue;
 
     const GroupStatus::Member& member = status.members[owner->second];
+    // A static member does not leave its group when it closes, and its last fetch may still be waiting.
+    if (cluster.traffic().positions.has_disconnected(status.coordinator, member.id))
+      return failure(fmt::format("member {} of group {} has disconnected", member.id, group));
+
     const size_t fetching = cluster.traffic().positions.consumers_with_position(member.client_id, partition);
     if (fetching == 0) {
       return failure(
           fmt::format("member {} of group {} has not fetched {}", member.id, group, partition.text()),
           "most consumers fetch only if they are polled during the wait, and none fetches a paused partition");
+    }
+
+    // With a committed offset, the member skips nothing, whichever client has fetched.
+    if (!status.committed.contains(partition) &&
+        !cluster.traffic().positions.has_fetched_since_join(member.id, member.client_id, partition)) {
+      return failure(fmt::format("member {} of group {} has not fetched {}; an older consumer with its client.id has",
+                                 member.id, group, partition.text()),
+                     "give each consumer its own client.id, or poll all of them");
     }
 
     // All consumers of librdkafka have the same client id by default, and so have those of franz-go. If several groups
@@ -136,6 +150,48 @@ Fallible<void> check_positions(DevCluster& cluster, const std::string& group, co
   return {};
 }
 
+enum class AbortedRecords : uint8_t { kCounted, kSkipped };
+
+// Counts the records from `position` on, without transaction markers. Those of open transactions count. When it has
+// found more than `enough`, or cannot read on, it takes every remaining offset for a record.
+int64_t count_records(PartitionLog& log, Offset position, AbortedRecords aborted_records, int64_t enough) {
+  const Offset end = log.log_end_offset();
+  int64_t count = 0;
+  while (position < end && count <= enough) {
+    auto read = log.read_committed(position, kLagReadBytes, end, /*at_least_one=*/true);
+    if (!read) break;
+    const auto records = read_into_memory(read->records);
+    if (!records) break;
+    if (aborted_records == AbortedRecords::kCounted) read->aborted.clear();
+
+    const Offset start = position;
+    kafka::BatchIterator batches(records->bytes());
+    while (const auto bytes = batches.next()) {
+      const kafka::BatchView batch(*bytes);
+      if (batch.magic() != 2) break;
+      const auto covers_batch = [&](const AbortedTxn& txn) {
+        return txn.producer_id == batch.producer_id() && txn.first_offset <= batch.last_offset();
+      };
+      if (batch.control()) {
+        std::erase_if(read->aborted, covers_batch);
+      } else if (!batch.transactional() || std::ranges::none_of(read->aborted, covers_batch)) {
+        count += std::min<int64_t>(batch.count(), batch.last_offset() + 1 - position);
+      }
+      position = batch.last_offset() + 1;
+    }
+    if (position == start) break;
+  }
+  return count + std::max<int64_t>(end - position, 0);
+}
+
+// Only a member with isolation.level=read_uncommitted will read the records of aborted transactions.
+AbortedRecords aborted_records_for(DevCluster& cluster, const GroupStatus& status, const TopicPartition& partition) {
+  const auto owner = status.owners.find(partition);
+  const bool skipped = owner == status.owners.end() ||
+                       cluster.traffic().positions.reads_committed(status.members[owner->second].client_id, partition);
+  return skipped ? AbortedRecords::kSkipped : AbortedRecords::kCounted;
+}
+
 // It covers whole topics. A partition without a committed offset counts from the start of its log.
 Fallible<void> check_lag(DevCluster& cluster, const std::string& group, const GroupStatus& status, int64_t lag_max) {
   std::set<std::string> topics = status.topics;
@@ -148,10 +204,12 @@ Fallible<void> check_lag(DevCluster& cluster, const std::string& group, const Gr
   for (const auto& [partition, leader] : leaders) {
     const auto committed = status.committed.find(partition);
     const Offset position = committed != status.committed.end() ? committed->second : -1;
+    const AbortedRecords aborted = aborted_records_for(cluster, status, partition);
     std::optional<int64_t> lag;
     cluster.with_broker(leader, [&](DevBroker& b) {
       const auto replica = b.services().broker.replicas().find(partition.topic, partition.partition);
-      if (replica) lag = replica->log().log_end_offset() - std::max(position, replica->log().log_start_offset());
+      if (!replica) return;
+      lag = count_records(replica->log(), std::max(position, replica->log().log_start_offset()), aborted, lag_max);
     });
     if (!lag) return failure(partition.text() + " has no running leader");
     if (*lag <= 0) continue;

@@ -45,8 +45,14 @@ void ConsumerPositions::on_request(ConnectionKey key, const RequestSummary& requ
   const kafka::RequestHeader& header = request.header;
   const std::string client_id = header.client_id.value_or("");
   const broker::MetadataImagePtr image = broker.image();
+  const auto join = request_as<kafka::JoinGroupRequest>(header, body);
+  const auto heartbeat = request_as<kafka::ConsumerGroupHeartbeatRequest>(header, body);
+
   const std::lock_guard held(mutex_);
+  ++requests_;
   Connection& connection = connections_[key];
+  const bool is_new_member = (join && request.member_id.empty()) || (heartbeat && heartbeat->member_epoch == 0);
+  if (is_new_member && connection.member_id.empty()) connection.first_join = requests_;
   connection.client_id = client_id;
   connection.broker = broker.id();
   if (!request.member_id.empty()) {
@@ -57,10 +63,8 @@ void ConsumerPositions::on_request(ConnectionKey key, const RequestSummary& requ
   if (const auto fetch = request_as<kafka::FetchRequest>(header, body)) on_fetch(connection, *fetch, broker);
 
   // The remaining requests say which partitions the client still owns.
-  if (const auto join = request_as<kafka::JoinGroupRequest>(header, body))
-    keep_only(owned_partitions(*join), client_id);
+  if (join) keep_only(owned_partitions(*join), client_id);
   if (header.api_key == kafka::LeaveGroupRequest::kApiKey) keep_only({}, client_id);
-  const auto heartbeat = request_as<kafka::ConsumerGroupHeartbeatRequest>(header, body);
   if (heartbeat && heartbeat->member_epoch <= 0) {
     keep_only({}, client_id);  // it joins or leaves
   } else if (heartbeat && heartbeat->topic_partitions) {
@@ -78,6 +82,8 @@ void ConsumerPositions::on_fetch(Connection& connection, const kafka::FetchReque
   const broker::MetadataImagePtr image = broker.image();
   const bool incremental = request.session_epoch > 0;
   if (!incremental) connection.last_fetch.clear();
+  if (connection.first_fetch == 0) connection.first_fetch = requests_;
+  connection.read_committed = request.isolation_level == 1;
 
   for (const auto& topic : request.topics) {
     const std::string name = name_of_topic(topic.topic, topic.topic_id, *image);
@@ -146,6 +152,29 @@ size_t ConsumerPositions::consumers_with_position(const std::string& client_id, 
     if (connection.client_id == client_id) count += connection.fetched.count(partition);
   }
   return count;
+}
+
+bool ConsumerPositions::has_fetched_since_join(const std::string& member_id, const std::string& client_id,
+                                               const TopicPartition& partition) const {
+  const std::lock_guard held(mutex_);
+  uint64_t joined = 0, newest_fetcher = 0;
+  for (const auto& [key, connection] : connections_) {
+    if (connection.client_id != client_id) continue;
+    if (connection.member_id == member_id) joined = std::max(joined, connection.first_join);
+    if (connection.fetched.contains(partition)) newest_fetcher = std::max(newest_fetcher, connection.first_fetch);
+  }
+  return newest_fetcher > joined;
+}
+
+bool ConsumerPositions::reads_committed(const std::string& client_id, const TopicPartition& partition) const {
+  const std::lock_guard held(mutex_);
+  bool found = false;
+  for (const auto& [key, connection] : connections_) {
+    if (connection.client_id != client_id || !connection.fetched.contains(partition)) continue;
+    if (!connection.read_committed) return false;
+    found = true;
+  }
+  return found;
 }
 
 std::vector<std::string> ConsumerPositions::fetched_topics(ConnectionKey key) const {

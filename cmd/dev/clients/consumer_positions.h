@@ -34,6 +34,11 @@ class ConsumerPositions {
 
   // Returns the number of consumers with this client id that have fetched the partition since it was assigned.
   size_t consumers_with_position(const std::string& client_id, const TopicPartition& partition) const;
+  // Whether one of them began to fetch after this member's client had first joined. The others are other clients.
+  bool has_fetched_since_join(const std::string& member_id, const std::string& client_id,
+                              const TopicPartition& partition) const;
+  // Whether the partition is being fetched under this client id, and only with isolation.level=read_committed.
+  bool reads_committed(const std::string& client_id, const TopicPartition& partition) const;
   // Whether the client has closed the member's connection to this coordinator, as it does when its process is killed.
   // The group keeps such a member until its session expires.
   bool has_disconnected(BrokerId coordinator, const std::string& member_id) const;
@@ -53,12 +58,16 @@ class ConsumerPositions {
     std::string member_id;  // of its last request that named one
     Partitions last_fetch;
     Partitions fetched;  // since the client last gave them up
+    bool read_committed = false;
+    // Values of `requests_`, or 0. A client that reconnects names its former member id, and has no first join.
+    uint64_t first_fetch = 0, first_join = 0;
   };
 
   void on_fetch(Connection& connection, const kafka::FetchRequest& request, const broker::Broker& broker);
   void keep_only(const Partitions& owned, const std::string& client_id);
 
   mutable std::mutex mutex_;
+  uint64_t requests_ = 0;  // counts them, to order the events of different connections
   std::map<ConnectionKey, Connection> connections_;
   std::deque<std::pair<BrokerId, std::string>> disconnected_;  // the most recent ones
 };

@@ -10,22 +10,6 @@
 namespace kz::dev {
 namespace {
 
-// Fetched records are ranges of segment files.
-Result<Slice> read_into_memory(const Chain& chain) {
-  Slice out = Slice::allocate(chain.size());
-  std::byte* next = out.mutable_bytes().data();
-  for (const Chain::Piece& piece : chain.pieces()) {
-    if (const auto* file = std::get_if<FileSlice>(&piece)) {
-      if (::pread(file->fd, next, static_cast<size_t>(file->size), file->position) != file->size)
-        return fail(Errc::kIo, "pread");
-      next += file->size;
-    } else {
-      next = std::ranges::copy(std::get<Slice>(piece).bytes(), next).out;
-    }
-  }
-  return out;
-}
-
 // Passes every call on. The subclasses intercept some.
 class ForwardingReply : public Reply {
  public:
@@ -312,6 +296,21 @@ class FaultySession final : public ClientSession, public std::enable_shared_from
 };
 
 }  // namespace
+
+Result<Slice> read_into_memory(const Chain& chain) {
+  Slice out = Slice::allocate(chain.size());
+  std::byte* next = out.mutable_bytes().data();
+  for (const Chain::Piece& piece : chain.pieces()) {
+    if (const auto* file = std::get_if<FileSlice>(&piece)) {
+      if (::pread(file->fd, next, static_cast<size_t>(file->size), file->position) != file->size)
+        return fail(Errc::kIo, "pread");
+      next += file->size;
+    } else {
+      next = std::ranges::copy(std::get<Slice>(piece).bytes(), next).out;
+    }
+  }
+  return out;
+}
 
 void fence_producer(const std::string& transactional_id, const broker::Services& services, Executor& reactor) {
   // The coordinator also waits this long for the replication of the new epoch.

@@ -26,6 +26,9 @@ struct ClientTraffic {
   Guarded<std::map<BrokerId, std::function<void(const std::string&)>>> fencers;
 };
 
+// Copies fetched records, which are ranges of segment files.
+Result<Slice> read_into_memory(const Chain& chain);
+
 // Does what a second instance of the producer would do: it fences the first one and aborts its open transaction. Does
 // nothing unless the broker coordinates this id. Call it on `reactor`, which belongs to that broker.
 void fence_producer(const std::string& transactional_id, const broker::Services& services, Executor& reactor);

@@ -1,0 +1,80 @@
+"""What `wait group` must not take for lag, or for the fetch of a member."""
+
+import confluent_kafka
+import pytest
+from kz import ClusterError
+
+import kzlib
+
+CONFIG = {"offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1}
+
+
+@pytest.fixture
+def cluster(start_dev):
+    return start_dev(topics={"orders": 1}, config=CONFIG)
+
+
+def new_consumer(cluster, group="billing", **settings):
+    config = {"group.id": group, "enable.auto.commit": False, "fetch.wait.max.ms": 20, **settings}
+    return confluent_kafka.Consumer({**cluster.client_config, **config})
+
+
+def obstacle(cluster, *options):
+    """Returns why the wait does not end now, or "" if it does."""
+    try:
+        cluster.run("dev", "wait", "group", "billing", "--timeout", "0", *options)
+    except ClusterError as error:
+        return str(error).partition("The servers' log")[0]
+    return ""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("isolation, unread", [("read_committed", ""), ("read_uncommitted", "a lag of 1,")])
+def test_lag_counts_only_what_the_group_can_read(cluster, isolation, unread):
+    producer = confluent_kafka.Producer({**cluster.client_config, "transactional.id": "shop"})
+    producer.list_topics("orders", kzlib.LIMIT)
+    producer.init_transactions(kzlib.LIMIT)
+    consumer = new_consumer(cluster, **{"isolation.level": isolation, "auto.offset.reset": "earliest"})
+    consumer.subscribe(["orders"])
+
+    def write(value):
+        producer.begin_transaction()
+        producer.produce("orders", value)
+        assert producer.flush(kzlib.LIMIT) == 0
+
+    write("committed")
+    producer.commit_transaction(kzlib.LIMIT)
+    message = consumer.poll(kzlib.LIMIT)
+    assert "a lag of" in obstacle(cluster, "--lag", 0)
+    consumer.commit(message, asynchronous=False)
+    cluster.wait_for_group("billing", lag=0)
+
+    write("aborted")
+    assert "a lag of 1," in obstacle(cluster, "--lag", 0)
+    producer.abort_transaction(kzlib.LIMIT)
+    cluster.wait_for_group("billing", lag=1 if unread else 0)
+    assert unread in obstacle(cluster, "--lag", 0)
+    consumer.close()
+
+
+def test_a_closed_static_member_does_not_count(cluster):
+    consumer = new_consumer(cluster, **{"group.instance.id": "one"})
+    consumer.subscribe(["orders"])
+    cluster.wait_for_group("billing", poll=lambda: consumer.poll(0.01))
+    consumer.close()
+    kzlib.wait_for("the wait to name the member", lambda: "has disconnected" in obstacle(cluster))
+
+
+def test_the_fetch_of_an_older_reader_with_the_same_client_id_does_not_count(cluster):
+    reader = new_consumer(cluster, "checker")
+    reader.assign([confluent_kafka.TopicPartition("orders", 0, 0)])
+    kzlib.wait_for("the reader's fetch", lambda: cluster.requests("fetch"))
+
+    consumer = new_consumer(cluster)
+    with cluster.fault("list-offsets", error="LEADER_NOT_AVAILABLE") as lookup:
+        consumer.subscribe(["orders"])
+        lookup.wait(poll=lambda: consumer.poll(0.01))
+        kzlib.wait_for("the wait to name the reader", lambda: "an older consumer" in obstacle(cluster))
+    cluster.wait_for_group("billing", poll=lambda: consumer.poll(0.01))
+    consumer.close()
+    reader.close()
