@@ -6,6 +6,7 @@
 
 #include "cmd/dev/dev_groups.h"
 #include "cmd/ui/api/common/shell_command.h"
+#include "core/base/log.h"
 #include "core/text/escape.h"
 #include "core/text/join.h"
 #include "core/text/number.h"
@@ -48,6 +49,11 @@ struct DevChange {
   std::string summary, message;
   json::array changes, warnings;
 };
+
+// Call it before the change, so that the log has the cause before its effects.
+void log_verb(const ui::DevRequest& request, const std::string& text) {
+  if (!request.dry_run) log::Logger(kDevLogger).info("{}", text);
+}
 
 Duration read_timeout(ui::Input& input) {
   return ms(input.maybe_integer("timeout_ms", 0, kWaitMsMax).value_or(kWaitMsDefault));
@@ -100,6 +106,7 @@ Outcome change_servers(DevCluster& cluster, ui::DevRequest& request) {
   json::array names;
   for (const ServerStatus& s : servers) {
     KZ_TRY(const State next, state_after(action, s));
+    log_verb(request, change.command.text() + ": " + s.title());
     if (!request.dry_run) KZ_RETURN_IF_ERROR(cluster.apply(action, s));
     names.emplace_back(s.name());
     change.add(s.title(), state_name(s.state), state_name(next));
@@ -123,9 +130,10 @@ Outcome expire_session(DevCluster& cluster, ui::DevRequest& request) {
   request.input.require(path.value_or("/").starts_with('/'), "path", "must start with /");
   KZ_RETURN_IF_ERROR(request.input.check());
   KZ_TRY(const SessionId session, cluster.find_session(*id, path));
-  if (!request.dry_run) KZ_RETURN_IF_ERROR(cluster.expire_session(session));
   const std::string name = fmt::format("{:#x}", session);
   DevChange change("expire-session " + name);
+  log_verb(request, change.command.text());
+  if (!request.dry_run) KZ_RETURN_IF_ERROR(cluster.expire_session(session));
   change.summary = "Expire session " + name;
   change.message = "session " + name + " expired";
   change.add("session " + name, "open", nullptr);
@@ -137,11 +145,13 @@ Outcome evict(DevCluster& cluster, ui::DevRequest& request) {
   const auto member = request.input.maybe_text("member");
   KZ_RETURN_IF_ERROR(request.input.check());
   KZ_TRY(const std::vector<std::string> members, find_members(cluster, group, member));
-  if (!request.dry_run) KZ_RETURN_IF_ERROR(evict_members(cluster, group, members));
 
   DevChange change("evict");
   change.command.word(group);
   if (member) change.command.option("--member", *member);
+  log_verb(request, change.command.text());
+  if (!request.dry_run) KZ_RETURN_IF_ERROR(evict_members(cluster, group, members));
+
   change.summary = fmt::format("Evict {} from group {}", join(members, ", "), group);
   for (const std::string& id : members) {
     change.add("member " + id, "joined", nullptr);
@@ -221,6 +231,7 @@ Outcome add_fault(DevCluster& cluster, ui::DevRequest& request) {
     if (field.value().is_number()) change.command.option(option, json::serialize(field.value()));
   }
   if (rule.drop_response) change.command.word("--drop-response");
+  log_verb(request, fmt::format("{}: fault {}", change.command.text(), rule.id));
   change.summary = "Add a fault for " + rule.api->name;
   change.message = fmt::format("fault {} added", rule.id);
   change.add("fault", nullptr, rule.api->name.c_str());
@@ -239,6 +250,7 @@ Outcome remove_faults(DevCluster& cluster, ui::DevRequest& request) {
   KZ_RETURN_IF_ERROR(request.input.check());
   if (id) KZ_RETURN_IF_ERROR(find_fault(cluster, *id));
   DevChange change(id ? fmt::format("fault remove {}", *id) : "fault clear");
+  log_verb(request, change.command.text());
   for (const FaultRule& rule : cluster.rules().all()) {
     if (id && id != rule.id) continue;
     if (!request.dry_run) cluster.rules().remove(rule.id);

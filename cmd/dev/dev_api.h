@@ -9,6 +9,9 @@
 
 namespace kz::dev {
 
+// The logger of the verbs and the leader changes. The test helpers show its lines, and hide the other INFO lines.
+inline constexpr const char* kDevLogger = "kz.dev";
+
 // Thread-safe. Each request has a thread of its own, so that one that waits does not delay the others.
 class DevApi {
  public:

@@ -52,7 +52,12 @@ func startKz(t testing.TB, options ...string) *kzCluster {
 		defer time.AfterFunc(10*time.Second, func() { process.Process.Kill() }).Stop()
 		process.Wait()
 		if t.Failed() {
-			lines := strings.Split(log.String()+stderr.String(), "\n")
+			var lines []string // warnings, errors, verbs and leader changes
+			for _, line := range strings.Split(log.String()+stderr.String(), "\n") {
+				if !strings.Contains(line, "] INFO ") || strings.HasSuffix(line, "(kz.dev)") {
+					lines = append(lines, line)
+				}
+			}
 			if len(lines) > kzLogLinesShown {
 				lines = lines[len(lines)-kzLogLinesShown:]
 			}

@@ -35,7 +35,9 @@ export async function startKz(t, ...options) {
 
     // Before Node.js 20.12, `passed` is undefined, so every test shows the log.
     if (!t.passed) {
-      const lines = (log + (await stderr)).split("\n").slice(-LOG_LINES_SHOWN);
+      // Keeps warnings, errors, verbs and leader changes.
+      const matters = (line) => !line.includes("] INFO ") || line.endsWith("(kz.dev)");
+      const lines = (log + (await stderr)).split("\n").filter(matters).slice(-LOG_LINES_SHOWN);
       t.diagnostic(["The servers' log ends with:", ...lines].join("\n"));
     }
   });

@@ -80,4 +80,5 @@ def test_example(kz, tmp_path, example, command):
     rejecting = tmp_path / "rejecting-kz"
     rejecting.write_text(f'#!/bin/sh\nexec "{kz}" "$@" --override log.cleanup.policy=compact\n')
     rejecting.chmod(0o700)
-    assert "] INFO " in run(rejecting, 1).partition("The servers' log ends with:")[2]
+    _, heading, log = run(rejecting, 1).partition("The servers' log ends with:")
+    assert heading and "Created log" not in log

@@ -425,8 +425,9 @@ class Fault:
 
 
 def end_of_log(cluster: Cluster) -> str:
-    """Returns the last lines of the servers' log."""
-    return "\n".join(cluster.log().splitlines()[-_LOG_LINES_SHOWN:])
+    """Returns the last warnings, errors, verbs and leader changes in the servers' log."""
+    lines = [line for line in cluster.log().splitlines() if "] INFO " not in line or line.endswith("(kz.dev)")]
+    return "\n".join(lines[-_LOG_LINES_SHOWN:])
 
 
 def _without_none(fields: Mapping[str, object]) -> dict[str, object]:

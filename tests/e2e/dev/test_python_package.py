@@ -57,7 +57,9 @@ def test_a_forked_child_does_not_keep_the_cluster_of_a_killed_test(kz, tmp_path)
 
 def test_the_log_outlives_a_crash_and_the_data_does_not(start_dev):
     cluster = start_dev()
-    last_line = cluster.log().splitlines()[-1]
+    cluster.fault("produce", delay_ms=1)
+    last_line = "kz dev fault add --api produce"
+    kzlib.wait_for("the verb in the log", lambda: last_line in cluster.log())
     os.kill(newest_cluster_process(), signal.SIGKILL)
     with pytest.raises(ClusterError) as error:
         cluster.wait_for_group("nobody")
@@ -102,6 +104,17 @@ def test_a_wait_polls_in_the_thread_of_the_caller(start_dev):
         cluster.wait_for_group("billing", poll=lambda: 1 / 0)
 
 
+def test_an_error_shows_verbs_and_leader_changes_but_no_routine_lines(start_dev):
+    cluster = start_dev(brokers=2, topics={"orders": 1})
+    killed = cluster.kill("leader:orders-0")
+    change = f"The leader of orders-0 changed from broker {killed} to broker {1 - int(killed)}"
+    kzlib.wait_for("the leader change in the log", lambda: change in cluster.log())
+
+    with pytest.raises(ClusterError, match=f"(?s)kz dev kill leader:orders-0: broker {killed}.*{change}") as error:
+        cluster.kill("7")
+    assert "Created log" in cluster.log() and "Created log" not in str(error.value)
+
+
 def test_only_a_failed_test_shows_the_log(kz, tmp_path):
     (tmp_path / "test_example.py").write_text(
         "import pytest\n"
@@ -114,4 +127,4 @@ def test_only_a_failed_test_shows_the_log(kz, tmp_path):
     env = {"PYTHONPATH": str(kzlib.REPO / "packaging/python"), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
     output = kzlib.run(sys.executable, "-m", "pytest", "-p", "kz.pytest_plugin", "-rA", cwd=tmp_path, env=env, check=1)
     _, section = output.stdout.split("The end of the servers' log of kz_cluster")
-    assert "1 failed, 1 passed" in section and "Starting controlled shutdown" in section
+    assert "1 failed, 1 passed" in section and "kz dev stop 0: broker 0" in section

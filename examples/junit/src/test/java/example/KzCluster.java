@@ -127,7 +127,9 @@ public final class KzCluster
 
     log.transferTo(logged);
     logged.write(process.getErrorStream().readNBytes(process.getErrorStream().available()));
-    List<String> lines = logged.toString(UTF_8).lines().toList();
+    // Keeps warnings, errors, verbs and leader changes.
+    List<String> lines =
+        logged.toString(UTF_8).lines().filter(line -> !line.contains("] INFO ") || line.endsWith("(kz.dev)")).toList();
     System.err.println("The servers' log ends with:");
     lines.stream().skip(Math.max(0, lines.size() - LOG_LINES_SHOWN)).forEach(System.err::println);
   }
