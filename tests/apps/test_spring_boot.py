@@ -32,10 +32,21 @@ def jar(tmp_path_factory):
         EXAMPLES / "spring-boot", tmp_path_factory.mktemp("build") / "project", ignore=shutil.ignore_patterns("target")
     )
     kzlib.run(
-        "mvn", "-q", "-B", "package", cwd=project, env={"MAVEN_OPTS": " ".join(kzlib.Jvm.command("384M")[1:])},
-        timeout=3 * APPLICATION_LIMIT, check=0,
+        "mvn", "-q", "-B", "package", "-DskipTests", cwd=project,
+        env={"MAVEN_OPTS": " ".join(kzlib.Jvm.command("384M")[1:])}, timeout=3 * APPLICATION_LIMIT, check=0,
     )  # fmt: skip
     return project / "target/orders.jar"
+
+
+def test_the_spring_boot_test_passes_with_the_junit_helper(kz, tmp_path):
+    helper = "src/test/java/example/KzCluster.java"
+    assert (EXAMPLES / "spring-boot" / helper).read_text() == (EXAMPLES / "junit" / helper).read_text()
+
+    project = shutil.copytree(EXAMPLES / "spring-boot", tmp_path / "project", ignore=shutil.ignore_patterns("target"))
+    env = {"KZ": str(kz), "TMPDIR": str(tmp_path), "MAVEN_OPTS": " ".join(kzlib.Jvm.command("384M")[1:])}
+    result = kzlib.run("mvn", "-B", "test", cwd=project, env=env, timeout=3 * APPLICATION_LIMIT, check=0)
+    assert "Tests run: 1, Failures: 0, Errors: 0, Skipped: 0" in result.stdout
+    assert list(tmp_path.glob("kz-dev-*")) == []
 
 
 @pytest.mark.parametrize("protocol", CONSUMER_PROPERTIES)
