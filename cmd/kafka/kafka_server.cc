@@ -54,7 +54,6 @@ constexpr int kDaemonQuietMs = 1200;  // of that time, before the launcher shows
 
 struct StartArguments {
   bool daemon = false;
-  bool version = false;
   std::string file;
   config::ConfigMap overrides;
 };
@@ -78,9 +77,7 @@ Fallible<StartArguments> parse(const std::vector<std::string>& args) {
   std::string stray;
   for (; i < args.size(); ++i) {
     std::string word = args[i];
-    if (word == "--version") {
-      out.version = true;
-    } else if (word == "--override" || word.starts_with("--override=")) {
+    if (word == "--override" || word.starts_with("--override=")) {
       if (word == "--override") {
         if (++i == args.size()) return failure("Option override requires an argument");
         word = args[i];
@@ -280,14 +277,14 @@ int start(const Invocation& invocation, const Parsed&) {
     std::fputs(command_help(invocation).c_str(), stdout);
     return 0;
   }
+  if (std::ranges::count(invocation.args, "--version") > 0) {
+    std::printf("3.9.1 (kz " KZ_VERSION ")\n");
+    return 0;
+  }
   const auto arguments = parse(invocation.args);
   if (!arguments) {
     std::fprintf(stderr, "%s\n", arguments.error().text().c_str());
     return usage(invocation);
-  }
-  if (arguments->version) {
-    std::printf("3.9.1 (kz " KZ_VERSION ")\n");
-    return 0;
   }
   if (arguments->file.empty() && !in_environment) return usage(invocation);
   // Report an invalid configuration as a plain message, before any file is created.
@@ -416,7 +413,7 @@ const Command kKafkaServerStartCommand{
         "names, sets other levels, files and sizes. SIGTERM or SIGINT triggers a clean shutdown.\n\n"
         "-daemon must be the first argument. It runs the broker in the background and redirects its output to "
         "$LOG_DIR/kafkaServer.out. LOG_DIR defaults to ../logs, relative to the command. --override sets a property "
-        "and may be repeated. --version, after the file name, prints the version.\n\n"
+        "and may be repeated. --version prints the version.\n\n"
         "KAFKA_* environment variables override the file, and --override overrides both. The variable name is KAFKA_ "
         "or KAFKA_CFG_ followed by the key in upper case, with _ for a dot, __ for an underscore and ___ for a dash: "
         "for example KAFKA_BROKER_ID. If KAFKA_ZOOKEEPER_CONNECT or KAFKA_PROCESS_ROLES is set, the file is "
