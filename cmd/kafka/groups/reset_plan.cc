@@ -26,7 +26,8 @@ std::string csv_text(const std::string& value) {
   return out + "\"";
 }
 
-// Returns nullopt if a quote is not closed, or if text follows the closing quote.
+// Returns nullopt if a quote is not closed, or if text follows the closing quote. Ignores one trailing comma, like
+// Jackson's CsvParser.
 std::optional<std::vector<std::string>> csv_fields(std::string_view line) {
   std::vector<std::string> fields(1);
   for (size_t i = 0; i < line.size(); ++i) {
@@ -42,6 +43,7 @@ std::optional<std::vector<std::string>> csv_fields(std::string_view line) {
       fields.back() += line[i];
     }
   }
+  if (trim(line).ends_with(',')) fields.pop_back();
   return fields;
 }
 
