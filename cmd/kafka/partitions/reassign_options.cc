@@ -136,7 +136,13 @@ ReassignAction reassign_action(const Parsed& parsed) {
 
 std::expected<admin::ReassignmentSpec, ToolError> read_reassignment_file(const Parsed& parsed) {
   KZ_TRY(auto file, UserJson::read(parsed.get(kFile), admin_operation("The input string is not a valid JSON")));
-  return parse_reassignment_file(file);
+  KZ_TRY(auto spec, parse_reassignment_file(file));
+  if (spec.partitions.empty() && file.root().maybe("topics")) {
+    hint(parsed.get(kFile) +
+         " lists topics, not partitions; give it to --generate as --topics-to-move-json-file, and "
+         "save the proposed assignment as the plan");
+  }
+  return spec;
 }
 
 std::expected<admin::PlacementOptions, ToolError> read_generate_options(const Parsed& parsed) {
