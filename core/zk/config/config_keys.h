@@ -35,8 +35,8 @@ struct KeyRow {
   Target target{};
   int64_t min = std::numeric_limits<int32_t>::min();
   int64_t max = std::numeric_limits<int32_t>::max();
-  const char* choices = "";  // kChoice: the values, separated by '|'; kText: a description for messages
-  const char* why = "ignored: it tunes the Java implementation";  // the startup notice for kJava
+  const char* choices = "";     // kChoice: the values, separated by '|'; kText: a description for messages
+  const char* why = "ignored";  // the startup notice for kJava; each such row gives its own reason
 };
 
 std::span<const KeyRow> key_table();

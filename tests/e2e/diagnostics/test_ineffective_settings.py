@@ -1,0 +1,41 @@
+"""The servers name the settings that do not do what their author expects."""
+
+import kzlib
+
+PROVIDER = "authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider"
+
+
+def startup_log(kz, tmp_path, command, lines, ready, env=None):
+    path = tmp_path / "server.cfg"
+    path.write_text("".join(line + "\n" for line in lines))
+    (tmp_path / "server.out").unlink(missing_ok=True)
+    server = kzlib.Process([kz, command, path], tmp_path / "server.out", env={"LOG_DIR": str(tmp_path), **(env or {})})
+    try:
+        kzlib.wait_for("the server to start", lambda: server.assert_alive() or ready(server))
+        return server.output()
+    finally:
+        server.stop()
+
+
+def zookeeper_log(kz, tmp_path, *lines, env=None):
+    port = kzlib.free_port()
+    base = [f"dataDir={tmp_path}/zk", f"clientPort={port}", "clientPortAddress=127.0.0.1", "admin.enableServer=false"]
+    return startup_log(kz, tmp_path, "zookeeper-server-start", [*lines, *base], lambda _: kzlib.can_connect(port), env)
+
+
+def broker_log(dev, tmp_path, *lines):
+    base = [
+        f"log.dirs={tmp_path}/data",
+        f"zookeeper.connect={dev.zookeeper}/{tmp_path.name}",
+        f"listeners=PLAINTEXT://127.0.0.1:{kzlib.free_port()}",
+    ]
+    return startup_log(dev.kz, tmp_path, "kafka-server-start", [*lines, *base], lambda s: "started (kafka" in s.output())
+
+
+def test_security_keys_are_explained_as_apache_treats_them(kz, tmp_path):
+    log = zookeeper_log(kz, tmp_path, "requireClientAuthScheme=sasl", "jaasLoginRenew=1", "audit.impl.class=a.B")
+    assert "clients without a login can still connect" in log
+    assert "tunes the Java" not in log
+
+    text = " ".join(kzlib.run(kz, "config", "explain", "letAnySaslUserDoX", check=0).stdout.split())
+    assert "apply to every client that has logged in" in text
