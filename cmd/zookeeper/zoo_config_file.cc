@@ -178,6 +178,12 @@ std::vector<std::string> note_zoo_mistakes(const std::string& file, zk::ZooConfi
   const std::string jaas = config.jaas_file.empty() ? "" : storage::posix_fs().read_file(config.jaas_file).value_or("");
   if (const std::string advice = zk::jaas_file_advice(jaas); !advice.empty())
     out.push_back(config.jaas_file + ": " + advice);
+  if ((config.sasl_users || config.sasl_kerberos) && !config.auth_schemes.contains("sasl")) {
+    out.push_back(file +
+                  ": clients can log in with SASL, but no authProvider enables sasl ACLs, so a broker with "
+                  "zookeeper.set.acl=true cannot start; add "
+                  "authProvider.sasl=org.apache.zookeeper.server.auth.SASLAuthenticationProvider");
+  }
   const auto id = server::read_myid(storage::posix_fs(), config.data_dir);
   if (id && config.wants_quorum()) {
     const auto add = [&](const std::string& text) { out.push_back(file + ": " + text); };

@@ -39,3 +39,9 @@ def test_security_keys_are_explained_as_apache_treats_them(kz, tmp_path):
 
     text = " ".join(kzlib.run(kz, "config", "explain", "letAnySaslUserDoX", check=0).stdout.split())
     assert "apply to every client that has logged in" in text
+
+
+def test_missing_auth_provider(kz, tmp_path, jaas):
+    env = {"KAFKA_OPTS": jaas["server"]}
+    assert "no authProvider" in zookeeper_log(kz, tmp_path, env=env)
+    assert "no authProvider" not in zookeeper_log(kz, tmp_path, PROVIDER, env=env)
