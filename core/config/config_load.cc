@@ -74,6 +74,20 @@ bool advertises_unbound_default_port(const LegacyListener& legacy, const ConfigM
          !listeners->second.contains(":9092");
 }
 
+// A comma alone is no mistake, because the distinguished name of a certificate has commas.
+void warn_of_super_user_commas(const ServerProperties& properties, LoadedConfig& loaded) {
+  const auto users = properties.values.find(std::string(kSuperUsersKey));
+  if (users == properties.values.end()) return;
+  std::string text = users->second;
+  std::erase(text, ' ');
+  if (!text.contains(",User:")) return;
+
+  loaded.warnings.push_back(
+      users->first + location_of(properties, users->first) +
+      " has a comma between principals, so they are read as one name; separate them with semicolons");
+  loaded.mistakes.push_back(loaded.warnings.back());
+}
+
 std::vector<std::string> warnings_of(const ServerProperties& properties, std::vector<std::string>& mistakes) {
   std::vector<std::string> out;
   std::map<std::string_view, std::string> without_effect;  // by reason
@@ -193,6 +207,7 @@ std::expected<LoadedConfig, ConfigProblem> load_config(const ServerProperties& p
   if (const auto plugin = unsupported_plugin(*config)) return reject(plugin->first, plugin->second);
   LoadedConfig loaded{std::move(*config), {}, {}};
   loaded.warnings = warnings_of(properties, loaded.mistakes);
+  warn_of_super_user_commas(properties, loaded);
   return loaded;
 }
 

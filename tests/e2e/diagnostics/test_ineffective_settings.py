@@ -45,3 +45,8 @@ def test_missing_auth_provider(kz, tmp_path, jaas):
     env = {"KAFKA_OPTS": jaas["server"]}
     assert "no authProvider" in zookeeper_log(kz, tmp_path, env=env)
     assert "no authProvider" not in zookeeper_log(kz, tmp_path, PROVIDER, env=env)
+
+
+def test_commas_in_super_users(dev, tmp_path):
+    assert "separate them with semicolons" in broker_log(dev, tmp_path, "super.users=User:admin, User:bob")
+    assert "semicolons" not in broker_log(dev, tmp_path, "super.users=User:CN=a,OU=b;User:bob")
