@@ -7,8 +7,14 @@
 #include <cstdlib>
 
 #include "cmd/environment/system_properties.h"
+#include "cmd/environment/zk_tls.h"
+#include "cmd/process/four_letter_client.h"
 #include "cmd/run_command.h"
+#include "core/base/error_text.h"
+#include "core/text/host_port.h"
+#include "core/text/text.h"
 #include "core/zk/config/jvm_flags.h"
+#include "core/zk/pipeline/auth.h"
 
 namespace kz::cmd {
 namespace {
@@ -101,6 +107,51 @@ std::optional<std::vector<std::string>> calling_script(const std::string& path, 
   return words;
 }
 
+// Returns USER:PASSWORD->USER:HASH for each argument. Source: DigestAuthenticationProvider.main @ 3.9.
+Fallible<std::string> compute_digests(const std::vector<std::string>& args, ZkProperties properties) {
+  const std::string algorithm =
+      properties.try_emplace("zookeeper.DigestAuthenticationProvider.digestAlg", "SHA1").first->second;
+  std::string out;
+  for (const std::string& login : args) {
+    const std::string id = zk::Authenticator::digest_id(login, algorithm);
+    if (id.empty()) return failure("unknown digest algorithm " + algorithm);
+    out += login + "->" + id + "\n";
+  }
+  return out;
+}
+
+// Returns the server's response. Source: FourLetterWordMain.main @ 3.9, which also succeeds after its usage line.
+Fallible<std::string> query_server(const std::vector<std::string>& args, ZkProperties properties) {
+  if (args.size() != 3 && args.size() != 4) return "Usage: FourLetterWordMain <host> <port> <cmd> <secure(optional)>\n";
+  const auto port = parse_port(args[1]);
+  if (!port) return failure("the port " + args[1] + " is not a number from 1 to 65535");
+
+  properties["zookeeper.client.secure"] = args.size() == 4 && lower(args[3]) == "true" ? "true" : "false";
+  KZ_TRY(const net::TlsConfig tls, zk_client_tls(properties));
+  const auto response = send_four_letter_word(args[0], *port, args[2], tls);
+  if (!response) return failure("no response from " + args[0] + ":" + args[1] + ": " + error_text(response.error()));
+  return *response + (response->empty() || response->ends_with('\n') ? "\n" : "\n\n");
+}
+
+// A class of ZooKeeper that guides run, and that has neither a script nor a kz command. `run` returns its output.
+struct UtilityClass {
+  std::string_view name;
+  Fallible<std::string> (*run)(const std::vector<std::string>& args, ZkProperties properties);
+};
+constexpr UtilityClass kUtilityClasses[] = {
+    {"org.apache.zookeeper.client.FourLetterWordMain", query_server},
+    {"org.apache.zookeeper.server.auth.DigestAuthenticationProvider", compute_digests},
+};
+
+int run_utility(const UtilityClass& utility, const std::vector<std::string>& args) {
+  const auto properties = load_system_properties(Launcher::kKafkaTool);
+  const Fallible<std::string> output =
+      properties ? utility.run(args, *properties) : std::unexpected(properties.error());
+  if (output) return print_text(*output);
+  std::fprintf(stderr, "kz run-class: %s\n", output.error().text().c_str());
+  return 1;
+}
+
 int run_class(const Invocation& invocation, const Parsed& parsed) {
   std::vector<std::string> words = parsed.words();
   LaunchOptions options;
@@ -120,7 +171,13 @@ int run_class(const Invocation& invocation, const Parsed& parsed) {
     export_jvm_options(options);
     return run_command(tool);
   }
-  if (tool.command != nullptr) {
+  const auto utility = std::ranges::find(kUtilityClasses, words[0], &UtilityClass::name);
+  const bool is_utility = utility != std::end(kUtilityClasses);
+  if (is_utility && !options.background) {
+    export_jvm_options(options);
+    return run_utility(*utility, tool.args);
+  }
+  if (tool.command != nullptr || is_utility) {
     std::fprintf(stderr, "kz run-class: -daemon applies only to servers, and %s is a tool\n", words[0].c_str());
     hint("use `nohup ... &` to run a tool in the background");
     return 1;
@@ -157,7 +214,10 @@ const Command kRunClassCommand{
     .description =
         "Runs the kz command that corresponds to an Apache main class. For example, kafka.admin.TopicCommand runs `kz "
         "topics`. -D options before CLASS set system properties. -name, -loggc and other JVM options are ignored. "
-        "-daemon runs a server in the background.",
+        "-daemon runs a server in the background.\n\n"
+        "Two classes of ZooKeeper run too. org.apache.zookeeper.server.auth.DigestAuthenticationProvider USER:PASSWORD "
+        "prints the id for a digest ACL or for superDigest. org.apache.zookeeper.client.FourLetterWordMain HOST PORT "
+        "WORD [true] sends a four-letter word, over TLS with true.",
     .options = {},
     .grammar = Grammar::kRaw,
     .run = run_class,
