@@ -7,6 +7,7 @@
 #include "cmd/server/zookeeper/zookeeper.h"
 #include "core/text/host_port.h"
 #include "core/text/join.h"
+#include "core/text/overridden_lines.h"
 #include "core/text/properties.h"
 #include "core/text/trailing_comment.h"
 #include "core/zk/config/mistakes.h"
@@ -192,6 +193,11 @@ std::vector<std::string> note_zoo_mistakes(const std::string& file, zk::ZooConfi
     if (const auto mistake = election_address_mistake(config, *id)) add(*mistake);
   }
   config.notices.insert(config.notices.end(), out.begin(), out.end());
+
+  // Appending a line to override a sample's value is common, so these are not returned as mistakes.
+  auto lines = parse_properties(config.source_text).value_or(std::vector<Property>());
+  std::erase_if(lines, [](const Property& p) { return p.key.starts_with("server."); });  // see config_mistakes()
+  for (std::string& notice : overridden_lines(file, lines)) config.notices.push_back(std::move(notice));
   return out;
 }
 

@@ -74,6 +74,27 @@ bool advertises_unbound_default_port(const LegacyListener& legacy, const ConfigM
          !listeners->second.contains(":9092");
 }
 
+// A key that has no effect if the second one is set. Source: KafkaConfig.scala @ 3.9.
+constexpr std::pair<const char*, const char*> kOverriddenBy[] = {
+    {"delegation.token.master.key", "delegation.token.secret.key"},
+    {"log.dir", "log.dirs"},
+    {"log.retention.hours", "log.retention.ms"},
+    {"log.retention.hours", "log.retention.minutes"},
+    {"log.retention.minutes", "log.retention.ms"},
+    {"log.roll.hours", "log.roll.ms"},
+    {"log.roll.jitter.hours", "log.roll.jitter.ms"},
+};
+
+void warn_of_overridden_keys(const ServerProperties& properties, std::vector<std::string>& warnings) {
+  std::set<std::string_view> reported;
+  for (const auto& [key, stronger] : kOverriddenBy) {
+    if (!properties.values.contains(key) || !properties.values.contains(stronger)) continue;
+    if (!reported.insert(key).second) continue;
+    warnings.push_back(fmt::format("{}{} is ignored, because {}{} overrides it", key, location_of(properties, key),
+                                   stronger, location_of(properties, stronger)));
+  }
+}
+
 // A comma alone is no mistake, because the distinguished name of a certificate has commas.
 void warn_of_super_user_commas(const ServerProperties& properties, LoadedConfig& loaded) {
   const auto users = properties.values.find(std::string(kSuperUsersKey));
@@ -207,6 +228,7 @@ std::expected<LoadedConfig, ConfigProblem> load_config(const ServerProperties& p
   if (const auto plugin = unsupported_plugin(*config)) return reject(plugin->first, plugin->second);
   LoadedConfig loaded{std::move(*config), {}, {}};
   loaded.warnings = warnings_of(properties, loaded.mistakes);
+  warn_of_overridden_keys(properties, loaded.warnings);
   warn_of_super_user_commas(properties, loaded);
   return loaded;
 }

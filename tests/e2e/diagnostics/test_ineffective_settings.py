@@ -50,3 +50,12 @@ def test_missing_auth_provider(kz, tmp_path, jaas):
 def test_commas_in_super_users(dev, tmp_path):
     assert "separate them with semicolons" in broker_log(dev, tmp_path, "super.users=User:admin, User:bob")
     assert "semicolons" not in broker_log(dev, tmp_path, "super.users=User:CN=a,OU=b;User:bob")
+
+
+def test_overridden_key(dev, tmp_path):
+    assert "server.cfg:1) is ignored, because log.dirs" in broker_log(dev, tmp_path, "log.dir=/unused")
+
+
+def test_repeated_key_of_zookeeper(kz, tmp_path):
+    log = zookeeper_log(kz, tmp_path, "tickTime=1000", "tickTime=2000")
+    assert "server.cfg:1: tickTime is ignored here, because line 2 sets it again" in log
