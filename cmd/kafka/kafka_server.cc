@@ -43,6 +43,7 @@
 #include "core/config/environment.h"
 #include "core/text/escape.h"
 #include "core/text/join.h"
+#include "core/text/overridden_lines.h"
 #include "storage/fs.h"
 
 namespace kz::cmd {
@@ -230,6 +231,7 @@ int serve(const Invocation& invocation, BrokerSetup setup, const std::vector<std
     log.warn("Ignoring environment variables that match no configuration key: {}{}", fmt::join(*ignored, ", "),
              set_in_environment("KAFKA_LOG_DIR") ? " (use KAFKA_LOG_DIRS for data, LOG_DIR for log files)" : "");
   }
+  for (const std::string& line : setup.overridden) log.warn("{}", line);
   for (const std::string& mistake : mistakes) log.warn("{}", mistake);
   ServiceNotifier notifier;
   options.on_waiting = [daemon, &notifier](const std::string& what) {
@@ -361,9 +363,9 @@ int stop(const Invocation& invocation, const Parsed&) {
   return signal_servers("kafka", find_servers(" kafka.Kafka ", {"kafka-server-start"}), process_variable("SIGNAL"));
 }
 
-}  // namespace
-
-Fallible<config::ServerProperties> read_server_properties(const std::string& file, const config::ConfigMap& overrides) {
+// Merges the file, the environment and --override. Sets `warnings` to the file's lines that later ones override.
+Fallible<config::ServerProperties> merge_sources(const std::string& file, const config::ConfigMap& overrides,
+                                                 std::vector<std::string>& warnings) {
   config::ServerProperties out;
   if (!file.empty()) {
     const auto text = storage::posix_fs().read_file(file);
@@ -373,11 +375,19 @@ Fallible<config::ServerProperties> read_server_properties(const std::string& fil
       return failure(file + ":" + std::to_string(properties.error().detail) + ": malformed \\uxxxx escape");
     }
     out.add(file, *properties);
+    warnings = overridden_lines(file, *properties);
   }
   out.add("environment", config::config_from_environment(environment_over(file)));
   out.add("--override", overrides);
   KZ_RETURN_IF_ERROR(resolve_variables(out.values));
   return out;
+}
+
+}  // namespace
+
+Fallible<config::ServerProperties> read_server_properties(const std::string& file, const config::ConfigMap& overrides) {
+  std::vector<std::string> warnings;
+  return merge_sources(file, overrides, warnings);
 }
 
 std::expected<BrokerSetup, std::vector<config::ConfigProblem>> read_broker_setup(const std::string& file,
@@ -386,7 +396,7 @@ std::expected<BrokerSetup, std::vector<config::ConfigProblem>> read_broker_setup
     return std::unexpected(std::vector{config::ConfigProblem{"", 0, "", "", message}});
   };
   BrokerSetup out;
-  auto properties = read_server_properties(file, overrides);
+  auto properties = merge_sources(file, overrides, out.overridden);
   if (!properties) return reject("kafka-server-start: " + properties.error().text());
   out.environment = environment_over(file);
   if (const auto ignored = config::ignored_variables(out.environment); !ignored) return reject(ignored.error().text());
@@ -397,6 +407,7 @@ std::expected<BrokerSetup, std::vector<config::ConfigProblem>> read_broker_setup
   }
   out.options.properties = out.kraft ? out.kraft->broker : std::move(*properties);
   KZ_TRY(out.loaded, server::validate_broker_config(out.options.properties, storage::posix_fs()));
+  out.loaded.warnings.insert(out.loaded.warnings.end(), out.overridden.begin(), out.overridden.end());
   if (auto ok = read_logins(out.options, out.kraft.has_value()); !ok) return reject(ok.error().text());
   return out;
 }

@@ -59,3 +59,9 @@ def test_overridden_key(dev, tmp_path):
 def test_repeated_key_of_zookeeper(kz, tmp_path):
     log = zookeeper_log(kz, tmp_path, "tickTime=1000", "tickTime=2000")
     assert "server.cfg:1: tickTime is ignored here, because line 2 sets it again" in log
+
+
+def test_repeated_key_of_a_broker(dev, tmp_path):
+    log = broker_log(dev, tmp_path, "num.partitions=2", "num.partitions=3", "num.partitions=3")
+    assert "server.cfg:1: num.partitions is ignored here, because line 3 sets it again" in log
+    assert "server.cfg:2:" not in log
