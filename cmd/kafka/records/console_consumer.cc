@@ -1,5 +1,7 @@
 #include "cmd/kafka/records/console_consumer.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <cstdio>
 
@@ -15,6 +17,7 @@
 #include "cmd/process/end_signal.h"
 #include "cmd/process/logging.h"
 #include "cmd/terminal/output.h"
+#include "core/admin/records.h"
 #include "core/base/failure.h"
 #include "core/client/consumer/consumer.h"
 #include "core/kafka/internal_topics.h"
@@ -48,6 +51,92 @@ void start_reading(client::Consumer& consumer, client::KafkaClient& kafka, const
   }
 }
 
+// Tells a user at a terminal, once, why no record has arrived. Says nothing unless it has checked the cause.
+class SilenceHint {
+ public:
+  // `group` is the group that the user has named, if any. `kafka` is the client of `source`.
+  SilenceHint(RecordSource& source, const client::KafkaClient& kafka, net::ConnectorOptions connector,
+              const ConsumePlan& plan, std::optional<std::string> group)
+      : source_(source), kafka_(kafka), connector_(std::move(connector)), plan_(plan), group_(std::move(group)) {}
+
+  void on_records() { enabled_ = false; }
+
+  // Call this after each empty poll.
+  void on_silence() {
+    if (!enabled_ || std::chrono::steady_clock::now() < not_before_) return;
+    std::string reason;
+    Positions ends;
+    source_.runtime().on_reactor([&] {
+      reason = no_partition_reason();
+      ends = positions_at_end();
+    });
+    if (reason.empty() && ends.empty()) return;
+
+    enabled_ = false;
+    if (!reason.empty()) return hint(reason);
+    if (!has_records_before(ends) || !source_.empty()) return;
+    if (group_) {
+      return hint("group " + *group_ +
+                  " has no unread records in this consumer's partitions; to see the earlier ones, use --from-beginning "
+                  "without a group");
+    }
+    hint(std::string("the consumer started at the end and waits for new records; to see the earlier ones, use ") +
+         (plan_.partition ? "--offset earliest" : "--from-beginning"));
+  }
+
+ private:
+  using Positions = std::map<TopicPartition, Offset>;
+
+  // Runs on the reactor. Returns an empty string if the consumer has partitions, or may be about to get some.
+  std::string no_partition_reason() const {
+    if (!kafka_.has_metadata() || !source_.consumer().assignment().empty()) return {};
+    const bool exists = std::ranges::any_of(kafka_.cluster().topics, [&](const auto& topic) {
+      const bool wanted = plan_.topic ? topic.first == *plan_.topic : plan_.regex->matches(topic.first);
+      return wanted && !topic.second.partitions.empty();
+    });
+    if (!exists) return plan_.include ? "no topic matches " + *plan_.include + " yet" : "";
+    if (!group_ || !source_.consumer().stable()) return {};
+    return "group " + *group_ + " has assigned no partition to this consumer; `kz consumer-groups --describe --group " +
+           shell_quote_for_display(*group_) + "` shows which members have them";
+  }
+
+  // Runs on the reactor. Returns nothing unless the consumer is at the end of all its partitions.
+  Positions positions_at_end() const {
+    Positions out;
+    for (const TopicPartition& tp : source_.consumer().assignment()) {
+      const auto position = source_.consumer().position(tp);
+      if (!position || !source_.consumer().drained(tp)) return {};
+      out[tp] = *position;
+    }
+    return out;
+  }
+
+  // A position above zero proves nothing, because retention may have deleted all records before it. Uses its own
+  // connections, so that the request does not wait behind a fetch.
+  bool has_records_before(const Positions& positions) const {
+    constexpr int32_t kTimeoutMs = 2000;  // no record is printed meanwhile
+    admin::ListOffsetsOptions options{.timestamp = admin::offset_spec::kEarliest};
+    for (const auto& [tp, position] : positions) options.partitions.push_back(tp);
+
+    ClientSession session(connector_, kafka_.config(), [](const PeerProblem&) {});
+    std::optional<admin::Client> client;
+    const auto starts = session.runtime().run(
+        [&] { return admin::list_offsets(client.emplace(session.kafka(), kTimeoutMs), options); });
+    session.runtime().on_reactor([&] { client.reset(); });
+    return std::ranges::any_of(starts, [&](const auto& start) {
+      return start.second && *start.second >= 0 && *start.second < positions.at(start.first);
+    });
+  }
+
+  RecordSource& source_;
+  const client::KafkaClient& kafka_;
+  const net::ConnectorOptions connector_;
+  const ConsumePlan& plan_;
+  const std::optional<std::string> group_;
+  const std::chrono::steady_clock::time_point not_before_ = std::chrono::steady_clock::now() + std::chrono::seconds(3);
+  bool enabled_ = isatty(STDERR_FILENO) != 0;
+};
+
 // Prints records until --max-messages or --timeout-ms is reached, a signal arrives, the output is closed or an error
 // occurs.
 class Printer {
@@ -63,7 +152,7 @@ class Printer {
         failure_status_(failure_status),
         reader_(check_crcs) {}
 
-  int run() {
+  int run(SilenceHint& silence) {
     auto last = std::chrono::steady_clock::now();
     while (!done()) {
       if (source_.empty()) {
@@ -93,8 +182,10 @@ class Printer {
                           "org.apache.kafka.common.errors.TimeoutException", "");
             return finish();
           }
+          silence.on_silence();
           continue;
         case RecordSource::PollStatus::kChunk:
+          silence.on_records();
           break;
       }
       const int64_t before = count_;
@@ -279,8 +370,10 @@ int run_consumer(const Invocation& invocation, const Parsed& parsed) {
 
   catch_end_signals();
   setup->kafka.allow_auto_topic_creation = config->boolean("allow.auto.create.topics");
+  client::KafkaClient* kafka_client = nullptr;
   RecordSource source(connector_options(*config), std::move(setup->kafka), setup->consumer,
                       [&](client::Consumer& c, client::KafkaClient& kafka) {
+                        kafka_client = &kafka;
                         start_reading(c, kafka, plan, config->boolean("exclude.internal.topics"));
                       });
   // A generated group id changes with each run, so the ACL hint uses a wildcard for it.
@@ -288,7 +381,8 @@ int run_consumer(const Invocation& invocation, const Parsed& parsed) {
                   "--consumer --topic " + plan.topic.value_or("TOPIC") + " --group " +
                       shell_quote_for_display(group->value_or("*")),
                   strict_exit(invocation) ? 1 : 0);
-  int status = printer.run();
+  SilenceHint silence(source, *kafka_client, connector_options(*config), plan, *group);
+  int status = printer.run(silence);
   source.stop();
   if (const auto commit = source.last_commit(); !commit) {
     logger().error("{}", commit.error().text());
@@ -309,7 +403,8 @@ const Command kConsoleConsumerCommand{
     .synopsis = "--bootstrap-server HOSTS (--topic NAME | --include REGEX) [--from-beginning] ...",
     .description =
         "Prints records until interrupted. Joins a consumer group unless --partition is given. The last line on "
-        "standard error is `Processed a total of N messages`.",
+        "standard error is `Processed a total of N messages`. If standard error is a terminal and no record arrives in "
+        "the first seconds, a hint says why.",
     .options = console_consumer_options(),
     .grammar = Grammar::kJoptUsage,
     .run = run_consumer,
