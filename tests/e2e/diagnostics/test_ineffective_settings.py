@@ -29,7 +29,9 @@ def broker_log(dev, tmp_path, *lines):
         f"zookeeper.connect={dev.zookeeper}/{tmp_path.name}",
         f"listeners=PLAINTEXT://127.0.0.1:{kzlib.free_port()}",
     ]
-    return startup_log(dev.kz, tmp_path, "kafka-server-start", [*lines, *base], lambda s: "started (kafka" in s.output())
+    return startup_log(
+        dev.kz, tmp_path, "kafka-server-start", [*lines, *base], lambda s: "started (kafka" in s.output()
+    )
 
 
 def test_security_keys_are_explained_as_apache_treats_them(kz, tmp_path):
