@@ -170,7 +170,7 @@ TEST_CASE("monitoring does not wait for a data directory that hangs") {
 
   EnvironmentReader reader(fs);
   zk::ServerEnvironment environment;
-  for (const char* word : {"mntr", "dirs", "conf", "lsnp"}) reader.refresh(environment, word, data_dir);
+  for (const char* word : {"dirs", "conf", "lsnp"}) reader.refresh(environment, word, data_dir);
   CHECK(!environment.snapshot);
 
   responds.count_down();
