@@ -506,7 +506,9 @@ TEST_CASE("finish: a new ZooKeeper server is rejected until it has the system pr
   CHECK(cluster.findings(cmd::Level::kProblem)
             .contains("have: java.security.auth.login.config, sessionRequireClientSASLAuth\n"));
   cluster.spec.hosts[3].zookeeper->settings.insert(
-      {{"java.security.auth.login.config", "/jaas"}, {"sessionRequireClientSASLAuth", "true"}});
+      {{"java.security.auth.login.config", "/jaas"},
+       {"sessionRequireClientSASLAuth", "true"},
+       {"authProvider.1", "org.apache.zookeeper.server.auth.SASLAuthenticationProvider"}});
   CHECK(cluster.findings(cmd::Level::kProblem) == "");
 }
 
