@@ -102,8 +102,8 @@ void Consumer::add_waits(TimePoint before, std::vector<Wait>& out) const {
     }
   }
   for (const auto& [tp, p] : partitions_) {
-    const TimePoint since =
-        std::max(p.progressed, resumed_) + ms(p.last_error == ErrorCode::kNone ? config_.fetch_max_wait_ms : 0);
+    // A broker holds a valid fetch for an idle partition. That includes the retry after an error.
+    const TimePoint since = std::max(p.progressed, resumed_) + ms(config_.fetch_max_wait_ms);
     if (since > before || p.revoked || (p.stage == Stage::kNeedReset && p.buffered_bytes > 0)) continue;
     if (p.stage == Stage::kNeedCommitted)
       return out.push_back(group_->coordinator_wait("the committed offsets", since));
@@ -343,6 +343,8 @@ void Consumer::on_fetched(const TopicPartition& tp, Partition& p, BrokerId node,
     p.not_before = now() + ms(config_.retry_backoff_ms);
     client_.request_metadata();
   };
+  // The time that the broker held the fetch before its first error is no part of a stall.
+  if (p.last_error == ErrorCode::kNone) p.progressed = now();
   p.last_error = data.error_code;
   const GroupMember::Position epoch_end{data.diverging_epoch.end_offset, data.diverging_epoch.epoch};
   const bool diverged = data.error_code == ErrorCode::kNone && epoch_end.offset >= 0;

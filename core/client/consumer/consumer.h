@@ -119,7 +119,7 @@ class Consumer {
     bool drained = false;
     bool needs_leader = false;  // a follower has reported a divergence, which only the leader can confirm
     uint64_t generation = 0;    // see generation(); also discards stale responses
-    TimePoint progressed;       // when it was assigned, or last had a successful response
+    TimePoint progressed;       // when it was assigned, or last had a success or the first error after one
     kafka::ErrorCode last_error = kafka::ErrorCode::kNone;  // of the last response
   };
 

@@ -283,6 +283,33 @@ TEST_CASE("a consumer returns to the leader if its preferred replica is unreacha
   CHECK(fetches == 2);
 }
 
+TEST_CASE("a fetch error is a stall if it lasts, but not while the broker holds the retry") {
+  bool lasts = false;
+  SUBCASE("once") {}
+  SUBCASE("always") { lasts = true; }
+
+  ConsumerFixture f;
+  int fetches = 0;
+  f.brokers.on<kafka::FetchRequest, kafka::FetchResponse>(
+      [&](const auto&, int16_t) -> std::optional<kafka::FetchResponse> {
+        if (++fetches > 1 && !lasts) return std::nullopt;
+        kafka::FetchResponse response;
+        response.responses.emplace_back().topic = "t";
+        response.responses[0].partitions.emplace_back().error_code = ErrorCode::kFencedLeaderEpoch;
+        return response;
+      });
+  f.consumer->assign({{{"t", 0}, 0}});
+  f.executor.advance(ms(400));
+  REQUIRE(fetches >= 2);
+  CHECK(f.client->waits({}).empty());
+  if (!lasts) return;
+
+  f.executor.advance(ms(2600));
+  const auto waits = f.client->waits(ms(2000));
+  REQUIRE(waits.size() == 1);
+  CHECK(waits[0].error == ErrorCode::kFencedLeaderEpoch);
+}
+
 TEST_CASE("CORRUPT_MESSAGE in a fetch response fails the consumer") {
   ConsumerFixture f;
   f.fetch_errors[0] = ErrorCode::kCorruptMessage;
