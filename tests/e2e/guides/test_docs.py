@@ -69,9 +69,9 @@ def run_step(host, step):
         if "background" in step.options:
             result = host.run("cat", "/opt/background.out")
         else:
-            result = host.run(
-                "bash", "-c", "bash /opt/step > /opt/out 2>&1; status=$?; cat /opt/out; exit $status", check=None
-            )
+            # Each step has a new file, because a job that an earlier step started with & still writes to the old one.
+            command = "rm -f /opt/out; bash /opt/step > /opt/out 2>&1; status=$?; cat /opt/out; exit $status"
+            result = host.run("bash", "-c", command, check=None)
         return guides.check_result(step, result.returncode, result.stdout)
 
     if step.options.keys() & {"retry", "background"}:
