@@ -489,9 +489,9 @@ class DevFrontends {
       login_.emplace(dev::addresses_of(cluster_.snapshot().brokers, options.client_host()),
                      [this, login] { return login + running_brokers_property(); });
     }
-    auto control = DevControl::listen(options.data_dir, [this, &stoppers](const std::string& request, auto respond) {
-      if (request != "stop") return handle_dev_verb(api_, request, respond);
-      stoppers.push_back(respond);
+    auto control = DevControl::listen(options.data_dir, [this, &stoppers](const DevControl::Request& request) {
+      if (request.line != "stop") return handle_dev_verb(api_, request);
+      stoppers.push_back(request.respond);
       request_stop();
     });
     if (control) {

@@ -55,8 +55,14 @@ void log_verb(const ui::DevRequest& request, const std::string& text) {
   if (!request.dry_run) log::Logger(kDevLogger).info("{}", text);
 }
 
-Duration read_timeout(ui::Input& input) {
-  return ms(input.maybe_integer("timeout_ms", 0, kWaitMsMax).value_or(kWaitMsDefault));
+// Repeats `check` until it succeeds, the request's timeout_ms has passed, or its client has gone. It rejects invalid
+// input first, so read the request's other fields before.
+ui::ApiResult<void> serve_wait(DevCluster& cluster, ui::DevRequest& request,
+                               const std::function<Fallible<void>()>& check) {
+  const int64_t timeout_ms = request.input.maybe_integer("timeout_ms", 0, kWaitMsMax).value_or(kWaitMsDefault);
+  KZ_RETURN_IF_ERROR(request.input.check());
+  KZ_RETURN_IF_ERROR(cluster.wait_until(ms(timeout_ms), check, request.client_gone));
+  return {};
 }
 
 Outcome get_status(DevCluster& cluster, ui::DevRequest& request) {
@@ -267,9 +273,7 @@ Outcome wait_fault(DevCluster& cluster, ui::DevRequest& request) {
   Fallible<FaultRule> rule = find_fault(cluster, id);
   const auto times = rule ? rule->times : std::nullopt;
   const int64_t hits = request.input.maybe_integer("hits", 1, times.value_or(INT32_MAX)).value_or(times.value_or(1));
-  const Duration timeout = read_timeout(request.input);
-  KZ_RETURN_IF_ERROR(request.input.check());
-  KZ_RETURN_IF_ERROR(cluster.wait_until(timeout, [&]() -> Fallible<void> {
+  KZ_RETURN_IF_ERROR(serve_wait(cluster, request, [&]() -> Fallible<void> {
     rule = find_fault(cluster, id);
     if (rule && rule->hits < hits) return failure(fmt::format("fault {} has {} of {} hits", id, rule->hits, hits));
     return {};
@@ -282,16 +286,17 @@ Outcome wait_group(DevCluster& cluster, ui::DevRequest& request) {
   const std::string group = request.input.text("group");
   const auto members = request.input.maybe_integer("members", 0, INT32_MAX);
   const auto lag = request.input.maybe_integer("lag", 0);
-  const Duration timeout = read_timeout(request.input);
-  KZ_RETURN_IF_ERROR(request.input.check());
-  KZ_TRY(const auto found, wait_for_group(cluster, group, {members, lag}, timeout));
+  const GroupGoal goal{members, lag};
+  GroupStatus found;
+  KZ_RETURN_IF_ERROR(serve_wait(cluster, request, [&]() -> Fallible<void> {
+    KZ_TRY(found, check_group(cluster, group, goal));
+    return {};
+  }));
   return json::object{{"group", group}, {"state", found.state}, {"members", found.members.size()}};
 }
 
 Outcome wait_stable(DevCluster& cluster, ui::DevRequest& request) {
-  const Duration timeout = read_timeout(request.input);
-  KZ_RETURN_IF_ERROR(request.input.check());
-  KZ_RETURN_IF_ERROR(cluster.wait_until(timeout, [&] { return cluster.snapshot().check_settled(true); }));
+  KZ_RETURN_IF_ERROR(serve_wait(cluster, request, [&] { return cluster.snapshot().check_settled(true); }));
   return get_status(cluster, request);
 }
 

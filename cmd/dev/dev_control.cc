@@ -105,8 +105,13 @@ void DevControl::handle_client(int client) {
     send_all(client, response ? "+" + *response : "-" + response.error().text());
     FileDescriptor(client).reset();  // ends the response
   };
+  const auto client_gone = [client] {
+    pollfd hangup{client, 0, 0};  // POLLHUP is reported without being requested
+    return ::poll(&hangup, 1, 0) > 0;
+  };
+
   const auto line = read_until(client, '\n', kRequestMax);
-  line ? handler_(*line, respond) : respond(failure("the request is incomplete or too long"));
+  line ? handler_({*line, respond, client_gone}) : respond(failure("the request is incomplete or too long"));
 }
 
 std::optional<DevResponse> send_dev_request(const std::string& directory, const std::string& request) {

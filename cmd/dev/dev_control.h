@@ -21,7 +21,12 @@ class DevControl {
  public:
   // Call it once, on any thread. It may outlive the DevControl.
   using Respond = std::function<void(const DevResponse&)>;
-  using Handler = std::function<void(const std::string& request, Respond)>;
+  struct Request {
+    std::string line;
+    Respond respond;
+    std::function<bool()> client_gone;  // callable on any thread, until `respond` is called
+  };
+  using Handler = std::function<void(const Request&)>;
 
   // The caller must hold the directory lock, so an existing socket file is stale and is replaced. The handler runs on a
   // dedicated thread, and must not block. On failure, Error::detail is the errno.

@@ -244,12 +244,9 @@ Fallible<GroupStatus> describe_group_when_ready(DevCluster& cluster, const std::
 
 }  // namespace
 
-Fallible<GroupStatus> wait_for_group(DevCluster& cluster, const std::string& group, GroupGoal goal, Duration timeout) {
-  GroupStatus status;
-  KZ_RETURN_IF_ERROR(cluster.wait_until(timeout, [&]() -> Fallible<void> {
-    KZ_TRY(status, describe_group(cluster, group));
-    return check_goal(cluster, group, status, goal);
-  }));
+Fallible<GroupStatus> check_group(DevCluster& cluster, const std::string& group, GroupGoal goal) {
+  KZ_TRY(GroupStatus status, describe_group(cluster, group));
+  KZ_RETURN_IF_ERROR(check_goal(cluster, group, status, goal));
   return status;
 }
 

@@ -32,8 +32,8 @@ struct GroupGoal {
   // The most records that may follow the committed offsets. If it is unset, the members must fetch their partitions.
   std::optional<int64_t> lag;
 };
-// The error of a timeout says what is still missing.
-Fallible<GroupStatus> wait_for_group(DevCluster& cluster, const std::string& group, GroupGoal goal, Duration timeout);
+// Returns the group if it meets the goal now. Otherwise the error says what is still missing.
+Fallible<GroupStatus> check_group(DevCluster& cluster, const std::string& group, GroupGoal goal);
 
 // Returns the ids of the members that have `name` as their member id, instance id or client id, or of all members.
 // Fails if there is none.

@@ -181,14 +181,15 @@ int run_dev_verb(const Invocation& invocation, const Parsed& parsed) {
   return finish_output(out, 0);
 }
 
-void handle_dev_verb(dev::DevApi& api, const std::string& request, DevControl::Respond respond) {
-  const net::HttpRequest target = net::parse_target(request);
+void handle_dev_verb(dev::DevApi& api, const DevControl::Request& request) {
+  const net::HttpRequest target = net::parse_target(request.line);
+  const auto send_result = [respond = request.respond](const ui::ApiResult<json::value>& result) {
+    result ? respond(ui::json_text_of(*result)) : respond(failure(result.error().message, result.error().hint));
+  };
   api.submit({.operation = target.path,
               .input = ui::Input::from_query(target.parameters),
-              .respond = [respond](const ui::ApiResult<json::value>& result) {
-                result ? respond(ui::json_text_of(*result))
-                       : respond(failure(result.error().message, result.error().hint));
-              }});
+              .respond = send_result,
+              .client_gone = request.client_gone});
 }
 
 }  // namespace kz::cmd

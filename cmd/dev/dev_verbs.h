@@ -16,6 +16,6 @@ std::string default_dev_directory(int brokers, int zookeepers);
 int run_dev_verb(const Invocation& invocation, const Parsed& parsed);
 
 // Server side: a DevControl::Handler.
-void handle_dev_verb(dev::DevApi& api, const std::string& request, DevControl::Respond respond);
+void handle_dev_verb(dev::DevApi& api, const DevControl::Request& request);
 
 }  // namespace kz::cmd

@@ -362,13 +362,15 @@ Fallible<void> DevCluster::close_session(SessionId session) {
   });
 }
 
-Fallible<void> DevCluster::wait_until(Duration timeout, const std::function<Fallible<void>()>& check) const {
+Fallible<void> DevCluster::wait_until(Duration timeout, const std::function<Fallible<void>()>& check,
+                                      const std::function<bool()>& client_gone) const {
   constexpr ExponentialBackoff kPolling{.initial = ms(1), .max = ms(8)};
   const auto deadline = std::chrono::steady_clock::now() + timeout;
   for (int attempt = 0;; ++attempt) {
     const Fallible<void> done = check();
     if (done) return done;
     if (options_.give_up && options_.give_up()) return failure("kz dev is stopping", "", Errc::kCancelled);
+    if (client_gone && client_gone()) return failure("the client has disconnected", "", Errc::kCancelled);
     if (std::chrono::steady_clock::now() >= deadline)
       return failure("timed out: " + done.error().what(), done.error().remedy, Errc::kTimeout);
     std::this_thread::sleep_for(kPolling.delay(attempt));

@@ -56,8 +56,10 @@ class DevCluster {
   // Returns when no running ZooKeeper server has the session. If it was that of a running broker, returns when the
   // broker has lost its roles and has joined the cluster again.
   Fallible<void> expire_session(SessionId session);
-  // Repeats `check` until it succeeds. Fails with kTimeout and its last error, or with kCancelled at shutdown.
-  Fallible<void> wait_until(Duration timeout, const std::function<Fallible<void>()>& check) const;
+  // Repeats `check` until it succeeds. Fails with kTimeout and its last error, or with kCancelled at shutdown or
+  // when `client_gone` returns true.
+  Fallible<void> wait_until(Duration timeout, const std::function<Fallible<void>()>& check,
+                            const std::function<bool()>& client_gone = nullptr) const;
 
  private:
   struct Member;

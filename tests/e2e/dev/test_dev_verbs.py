@@ -4,7 +4,9 @@ The assertion after a verb never retries, because the verb must not return early
 
 import datetime
 import json
+import os
 import select
+import subprocess
 
 import pytest
 
@@ -469,3 +471,23 @@ def test_the_help_of_a_verb_says_how_to_name_a_server(kz):
         text = kzlib.run(kz, "dev", verb, "--help", check=0).stdout
         assert text.startswith(f"Usage: kz dev {verb}") and "\n\n\n" not in text
         assert ("coordinator:GROUP" in text) == (verb not in ("evict", "requests"))
+
+
+@pytest.mark.parametrize("client", ["http", "command"])
+def test_a_wait_ends_when_its_client_has_gone(one, client):
+    """Each wait holds a thread and one of a limited number of slots."""
+    threads = lambda: len(os.listdir(f"/proc/{one.process.pid}/task"))
+    commands = {
+        "http": ["curl", "-s", f"http://127.0.0.1:{one.api.port}/api/dev/wait-group?group=none&timeout_ms=600000"],
+        "command": [one.kz, "dev", "wait", "group", "none", "--timeout", "10m", "--data-dir", one.data],
+    }
+    before = threads()
+    clients = [subprocess.Popen(commands[client]) for _ in range(20)]
+    try:
+        # The margins allow for the servers' own threads, some of which come and go.
+        kzlib.wait_for("the waits to begin", lambda: threads() >= before + 15)
+    finally:
+        for process in clients:
+            process.kill()
+            process.wait()
+    kzlib.wait_for("the waits to end", lambda: threads() < before + 10)

@@ -15,6 +15,8 @@ struct DevRequest {
   bool dry_run = false;
   // Called once, on any thread.
   std::move_only_function<void(ApiResult<json::value>)> respond{};
+  // Returns whether the client has disconnected, which ends a wait. Callable on any thread, until `respond` is called.
+  std::function<bool()> client_gone{};
 };
 
 // Does not block.

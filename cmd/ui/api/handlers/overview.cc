@@ -6,6 +6,7 @@
 #include "core/admin/diagnosis.h"
 #include "core/admin/log_dirs.h"
 #include "core/base/failure.h"
+#include "core/base/lifetime.h"
 #include "core/base/saturating_add.h"
 #include "core/text/text.h"
 
@@ -246,7 +247,10 @@ Response call_dev(Call& call) {
   request.respond = [&reactor = call.services.reactor, done = response.callback()](ApiResult<json::value> outcome) {
     reactor.post([done, outcome] { done(outcome); });
   };
+  const Lifetime waiting;  // the console destroys this coroutine when the client of a GET disconnects
+  request.client_gone = [alive = waiting.token()] { return alive.expired(); };
   call.services.dev(std::move(request));
+
   KZ_CO_TRY(json::value result, co_await response);
   if (method == "POST") {
     call.change.summary = result.at("summary").as_string();
