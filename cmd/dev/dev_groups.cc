@@ -158,7 +158,7 @@ int64_t count_records(PartitionLog& log, Offset position, AbortedRecords aborted
   const Offset end = log.log_end_offset();
   int64_t count = 0;
   while (position < end && count <= enough) {
-    auto read = log.read_committed(position, kLagReadBytes, end, /*at_least_one=*/true);
+    auto read = log.read_committed(position, kLagReadBytes, end, ReadLimit::kAtLeastOneBatch);
     if (!read) break;
     const auto records = read_into_memory(read->records);
     if (!records) break;

@@ -98,6 +98,12 @@ struct AbortedTxn {
   Offset first_offset;
 };
 
+// What a read returns if the first batch exceeds its byte limit.
+enum class ReadLimit : uint8_t {
+  kStrict,           // no records
+  kAtLeastOneBatch,  // that batch, so a limit of 1 byte reads exactly one batch
+};
+
 // The arguments of PartitionLog::read() and read_committed().
 struct LogReadRequest {
   Offset from = 0;
@@ -238,12 +244,13 @@ class PartitionLog {
   virtual Status set_log_start_offset(Offset offset) = 0;
 
   // Reads up to `max_bytes` of batches, starting with the batch that contains `from` and stopping before `upper_bound`.
-  // With `at_least_one`, the first batch is returned even if it exceeds `max_bytes`. Errors: kOutOfRange if `from` is
-  // outside [log start offset, log end offset]; kNotFound or kIo for a storage failure.
-  virtual Result<LogReadInfo> read(Offset from, int64_t max_bytes, Offset upper_bound, bool at_least_one) = 0;
+  // Errors: kOutOfRange if `from` is outside [log start offset, log end offset]; kNotFound or kIo for a storage
+  // failure.
+  virtual Result<LogReadInfo> read(Offset from, int64_t max_bytes, Offset upper_bound, ReadLimit read_limit) = 0;
   // Like read(), but also returns the aborted transactions in the range. Both come from one snapshot of the log,
   // because the cleaner removes aborted records together with their transaction index entries.
-  virtual Result<LogReadInfo> read_committed(Offset from, int64_t max_bytes, Offset upper_bound, bool at_least_one) = 0;
+  virtual Result<LogReadInfo> read_committed(Offset from, int64_t max_bytes, Offset upper_bound,
+                                             ReadLimit read_limit) = 0;
   // The read for reactors. Fails with kWouldBlock if finding or sending the records would wait for the disk.
   virtual Result<LogReadInfo> read_cached(const LogReadRequest& request) = 0;
   // Loads what read_cached(request) needs on a thread of this log's directory, and then calls `done` on that thread.

@@ -553,21 +553,24 @@ Result<Offset> Log::write_gap(Offset offset, Bytes records, LeaderEpoch epoch) {
 
 // ---- Reads ----
 
-Result<LogReadInfo> Log::read(Offset from, int64_t max_bytes, Offset upper_bound, bool at_least_one) {
-  return reader_.read({.from = from, .max_bytes = max_bytes, .upper_bound = upper_bound, .at_least_one = at_least_one});
-}
-
-Result<LogReadInfo> Log::read_committed(Offset from, int64_t max_bytes, Offset upper_bound, bool at_least_one) {
+Result<LogReadInfo> Log::read(Offset from, int64_t max_bytes, Offset upper_bound, ReadLimit read_limit) {
   return reader_.read({.from = from,
                        .max_bytes = max_bytes,
                        .upper_bound = upper_bound,
-                       .at_least_one = at_least_one,
+                       .at_least_one = read_limit == ReadLimit::kAtLeastOneBatch});
+}
+
+Result<LogReadInfo> Log::read_committed(Offset from, int64_t max_bytes, Offset upper_bound, ReadLimit read_limit) {
+  return reader_.read({.from = from,
+                       .max_bytes = max_bytes,
+                       .upper_bound = upper_bound,
+                       .at_least_one = read_limit == ReadLimit::kAtLeastOneBatch,
                        .committed = true});
 }
 
 void Log::load_batch(Offset offset, std::move_only_function<void(Slice)> done) {
   const auto work = [this, offset] {
-    const Result<LogReadInfo> found = read(offset, 1, INT64_MAX, true);
+    const Result<LogReadInfo> found = read(offset, 1, INT64_MAX, ReadLimit::kAtLeastOneBatch);
     return found ? read_chain(found->records).value_or(Slice()) : Slice();
   };
   local_.jobs().submit(JobThread::kDisk, work, std::move(done));

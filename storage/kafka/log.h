@@ -60,8 +60,8 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   void fill_gap(Offset offset, Slice records, LeaderEpoch epoch, OffsetDone done) override;
   void load_batch(Offset offset, std::move_only_function<void(Slice)> done) override;
   Status set_log_start_offset(Offset offset) override;
-  Result<LogReadInfo> read(Offset from, int64_t max_bytes, Offset upper_bound, bool at_least_one) override;
-  Result<LogReadInfo> read_committed(Offset from, int64_t max_bytes, Offset upper_bound, bool at_least_one) override;
+  Result<LogReadInfo> read(Offset from, int64_t max_bytes, Offset upper_bound, ReadLimit read_limit) override;
+  Result<LogReadInfo> read_committed(Offset from, int64_t max_bytes, Offset upper_bound, ReadLimit read_limit) override;
   Result<LogReadInfo> read_cached(const LogReadRequest& request) override { return reader_.read_cached(request); }
   void prefetch(const LogReadRequest& request, std::move_only_function<void()> done) override {
     reader_.prefetch(request, std::move(done));

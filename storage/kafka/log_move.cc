@@ -63,7 +63,7 @@ Result<bool> LogMove::catch_up() {
     const Offset have = future_->log_end_offset();
     if (log_state::find_divergence(current_, *future_) != have || have < current_.log_start_offset()) return false;
     if (have == current_.log_end_offset()) return true;
-    KZ_TRY(const LogReadInfo rest, current_.read(have, bytes_left, INT64_MAX, true));
+    KZ_TRY(const LogReadInfo rest, current_.read(have, bytes_left, INT64_MAX, ReadLimit::kAtLeastOneBatch));
     if (rest.records.empty()) return true;  // only an offset gap remains
     if (static_cast<int64_t>(rest.records.size()) > bytes_left) return false;
     KZ_TRY(const Slice bytes, read_chain(rest.records));

@@ -34,7 +34,8 @@ std::shared_ptr<storage::Log> open_log(sim::SimDisk& disk, bool clean) {
 
 void search(storage::Log& log) {
   const Offset start = log.log_start_offset(), end = log.log_end_offset();
-  for (const Offset at : {start, start + 1, start + (end - start) / 2, end - 1}) (void)log.read(at, 4096, end, true);
+  for (const Offset at : {start, start + 1, start + (end - start) / 2, end - 1})
+    (void)log.read(at, 4096, end, ReadLimit::kAtLeastOneBatch);
   (void)log.find_by_timestamp(kNow);
   (void)log.find_by_timestamp(0);
   (void)log.find_max_timestamp();

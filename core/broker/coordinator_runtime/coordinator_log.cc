@@ -24,7 +24,7 @@ bool found_corruption(const Result<LogReadInfo>& read) { return !read && is_corr
 // or segment, which may be billions of offsets away in a compacted log.
 Offset next_readable_offset(PartitionLog& log, Offset corrupt, Offset end) {
   const auto readable = [&](Offset offset) {
-    return offset == end || !found_corruption(log.read(offset, 1, end, true));
+    return offset == end || !found_corruption(log.read(offset, 1, end, ReadLimit::kAtLeastOneBatch));
   };
 
   // Double the step until an offset is readable, then search for the first such offset by bisection.
@@ -268,9 +268,9 @@ Status CoordinatorLog::replay(const ElectedPartition& elected, int32_t buffer_by
   };
 
   while (at < end && !abandoned(elected)) {
-    // With `true`, a read returns at least one batch, so a limit of 1 byte reads exactly one.
-    Result<LogReadInfo> found = log.read(at, buffer_bytes, end, true);
-    if (found_corruption(found)) found = log.read(at, 1, end, true);  // the corrupt batch may be a later one
+    Result<LogReadInfo> found = log.read(at, buffer_bytes, end, ReadLimit::kAtLeastOneBatch);
+    // The corrupt batch may be a later one, so read the first batch alone.
+    if (found_corruption(found)) found = log.read(at, 1, end, ReadLimit::kAtLeastOneBatch);
     if (found_corruption(found)) {
       skip_corruption(at);
       continue;

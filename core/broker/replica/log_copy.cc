@@ -21,7 +21,7 @@ void propagate_offsets(const PartitionLog& log, PartitionLog& copy) {
 
 // Whether a batch of `log` contains the offset before `end`.
 bool has_batch_before(PartitionLog& log, const LogStore& store, Offset end) {
-  const Result<LogReadInfo> read = log.read(end - 1, 1, INT64_MAX, true);
+  const Result<LogReadInfo> read = log.read(end - 1, 1, INT64_MAX, ReadLimit::kAtLeastOneBatch);
   const Result<Slice> batch = read ? store.load(read->records) : std::unexpected(read.error());
   return batch && batch->size() >= sizeof(Offset) && Reader(batch->bytes()).i64() < end;
 }
@@ -50,7 +50,7 @@ void copy_round(const std::shared_ptr<Partition>& partition, const std::shared_p
   if (nothing_in_common) return copy->truncate_fully_and_start_at(start, kNoRole, on_truncated());
   if (common < copy_end) return copy->truncate_to(common, kNoRole, on_truncated());
 
-  const Result<LogReadInfo> read = log.read(copy_end, max_bytes, end, true);
+  const Result<LogReadInfo> read = log.read(copy_end, max_bytes, end, ReadLimit::kAtLeastOneBatch);
   if (!read) {
     // The records were deleted or truncated in the meantime. An empty result asks for another round.
     if (read.error().code == Errc::kOutOfRange) return done({});

@@ -19,7 +19,7 @@ Fallible<TxnValues> committed_values(PartitionLog& log, const LogStore& store) {
   std::set<std::string> seen;
   std::string twice;
   for (Offset at = log.log_start_offset(); at < end;) {
-    const auto read = log.read(at, INT32_MAX, end, true);
+    const auto read = log.read(at, INT32_MAX, end, ReadLimit::kAtLeastOneBatch);
     const auto bytes = read ? store.load(read->records) : Result<Slice>(std::unexpected(read.error()));
     if (!bytes || bytes->empty()) return failure(name + " cannot be read");
     client::FetchedChunk chunk;

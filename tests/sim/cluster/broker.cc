@@ -188,7 +188,7 @@ Offset SimBroker::read_batches(PartitionLog& log, Offset from, Offset upper, con
       for (const auto& [offset, batch] : stored(log.topic_partition())) offer(as_bytes(batch));
       break;
     }
-    const auto read = log.read(from, INT32_MAX, upper, true);
+    const auto read = log.read(from, INT32_MAX, upper, ReadLimit::kAtLeastOneBatch);
     const auto bytes = read ? store().load(read->records) : std::unexpected(read.error());
     if (!bytes) {
       committed_.fail(fmt::format("{}: broker {} cannot read offset {}: {}", log.topic_partition().text(), id_, from,

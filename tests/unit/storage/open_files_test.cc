@@ -139,9 +139,9 @@ TEST_CASE("a read skipped for lack of file descriptors succeeds once they are av
     ::close(none.taken.back());
     file_descriptor_budget().set_limit(none.taken.back());
     none.taken.pop_back();
-    CHECK(log->read(0, 1000, 1, false).value().records.empty());
+    CHECK(log->read(0, 1000, 1, ReadLimit::kStrict).value().records.empty());
   }
-  CHECK_FALSE(log->read(0, 1000, 1, false).value().records.empty());
+  CHECK_FALSE(log->read(0, 1000, 1, ReadLimit::kStrict).value().records.empty());
   file_descriptor_budget().set_limit(limit);
   m->shutdown();
 }

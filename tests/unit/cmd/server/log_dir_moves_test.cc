@@ -72,7 +72,7 @@ TEST_CASE("a replica moves while it is written to") {
   f.run();
   CHECK(f.m->directory_of(kTp) == "/b");
   CHECK(log->log_end_offset() == 25);
-  CHECK(log->read(24, 1, INT64_MAX, true));
+  CHECK(log->read(24, 1, INT64_MAX, ReadLimit::kAtLeastOneBatch));
   f.write(*log, 1);
   CHECK(f.alter({{kTp, "/a"}}) == std::vector{ErrorCode::kNone});
   f.run();
@@ -112,7 +112,7 @@ TEST_CASE("the future log drops records that are truncated and replaced during a
   });
   f.run();
   REQUIRE(f.m->directory_of(kTp) == "/b");
-  const std::string second = bytes_of(log->read(1, 1, INT64_MAX, true)->records);
+  const std::string second = bytes_of(log->read(1, 1, INT64_MAX, ReadLimit::kAtLeastOneBatch)->records);
   CHECK(BatchView(as_bytes(second)).leader_epoch() == 5);
 }
 
@@ -131,7 +131,8 @@ TEST_CASE("the future log drops a stale tail that a compaction gap hides") {
   add(5, 5);  // the leader has compacted the start of its epoch away
   f.run();
   REQUIRE(f.m->directory_of(kTp) == "/b");
-  CHECK(base_offsets(log->read(0, INT64_MAX, INT64_MAX, true)->records) == std::vector<Offset>{0, 5});
+  CHECK(base_offsets(log->read(0, INT64_MAX, INT64_MAX, ReadLimit::kAtLeastOneBatch)->records) ==
+        std::vector<Offset>{0, 5});
 }
 
 TEST_CASE("the future log starts over if the current log starts inside a batch that overlaps it") {

@@ -76,7 +76,7 @@ struct CleanerFixture {
   Contents contents() const {
     Contents out;
     for (Offset next = log->log_start_offset(); next < log->log_end_offset();) {
-      const auto read = log->read(next, 100, INT64_MAX, true);
+      const auto read = log->read(next, 100, INT64_MAX, ReadLimit::kAtLeastOneBatch);
       REQUIRE(read);
       const std::string bytes = bytes_of(read->records);
       REQUIRE(!bytes.empty());

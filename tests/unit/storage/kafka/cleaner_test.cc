@@ -278,7 +278,8 @@ TEST_CASE("a follower of a compacted log rebuilds the same producer state") {
   LogFixture other;
   const auto copy = other.create();
   for (Offset next = 0; next < f.log->log_end_offset(); next = copy->log_end_offset())
-    REQUIRE(follow(*copy, Slice::copy_of(as_bytes(bytes_of(f.log->read(next, 1000, INT64_MAX, true)->records)))));
+    REQUIRE(follow(*copy, Slice::copy_of(as_bytes(
+                              bytes_of(f.log->read(next, 1000, INT64_MAX, ReadLimit::kAtLeastOneBatch)->records)))));
   REQUIRE(copy->producers().size() == 2);
   for (size_t i = 0; i < 2; ++i) {
     CHECK(copy->producers()[i].producer_id == f.log->producers()[i].producer_id);
@@ -457,7 +458,8 @@ TEST_CASE("a move starts again if the log was compacted while the destination wa
   f.start();
   f.write(40);
   REQUIRE(f.logs->move_to(kCompacted, "/b"));
-  const std::string first_segment = bytes_of(f.log->read(0, INT64_MAX, INT64_MAX, true)->records);
+  const std::string first_segment =
+      bytes_of(f.log->read(0, INT64_MAX, INT64_MAX, ReadLimit::kAtLeastOneBatch)->records);
   REQUIRE(follow(dynamic_cast<Log&>(*f.logs->future_of(kCompacted).log), Slice::copy_of(first_segment)));
   const auto restart_with = [&](std::vector<std::string> dirs) {
     f.logs->shutdown();

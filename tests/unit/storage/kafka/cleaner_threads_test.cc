@@ -21,7 +21,7 @@ TEST_CASE("reads and appends continue while segments are replaced") {
   std::thread reader([&] {
     while (!over && wrong.empty()) {
       for (Offset next = 0; next < f.log->log_end_offset();) {
-        const auto read = f.log->read(next, 500, INT64_MAX, true);
+        const auto read = f.log->read(next, 500, INT64_MAX, ReadLimit::kAtLeastOneBatch);
         if (!read) {
           wrong = read.error().what;
           return;
@@ -95,7 +95,7 @@ TEST_CASE("read_committed reads expose no aborted records during compaction") {
   std::thread reader([&] {
     while (!over) {
       for (Offset next = 0; next < f.log->high_watermark();) {
-        const auto read = f.log->read_committed(next, 300, f.log->high_watermark(), true);
+        const auto read = f.log->read_committed(next, 300, f.log->high_watermark(), ReadLimit::kAtLeastOneBatch);
         const Offset before = next;
         if (read) wrong += shown(*read, next);
         if (next == before) break;

@@ -206,7 +206,7 @@ TEST_CASE("only consumers skip a segment that was deleted by hand, until it is b
   StoppedLog f;
   const auto log = f.start();
   REQUIRE(f.disk.rename(f.file(0), "/data/away"));
-  CHECK(log->read(0, 1, INT64_MAX, true).error().code == Errc::kCorrupt);
+  CHECK(log->read(0, 1, INT64_MAX, ReadLimit::kAtLeastOneBatch).error().code == Errc::kCorrupt);
   CHECK(f.consume(*log, 0).front() == 10);
   CHECK(log->find_by_timestamp(kTime).value().offset == 10);
   CHECK(log->log_start_offset() == 0);  // otherwise the followers would delete their copies
@@ -240,7 +240,7 @@ TEST_CASE("reads skip nothing if the whole directory is gone") {
   const auto log = f.start();
   CHECK(read_bases(*log, 20).front() == 20);
   REQUIRE(f.disk.rename(f.dir, "/data/away"));
-  CHECK(log->read(0, 1, INT64_MAX, true).error().code == Errc::kNotFound);
+  CHECK(log->read(0, 1, INT64_MAX, ReadLimit::kAtLeastOneBatch).error().code == Errc::kNotFound);
 }
 
 TEST_CASE("appends continue after the active segment was deleted by hand") {
@@ -267,7 +267,8 @@ TEST_CASE("a read that the disk fails takes the directory offline, so that anoth
       StoppedLog f;
       const auto log = f.start();
       f.disk.fail_paths(f.file(10), code, error);
-      REQUIRE(!(by_time ? log->find_by_timestamp(kTime + 60).has_value() : log->read(12, 1, 30, true).has_value()));
+      REQUIRE(!(by_time ? log->find_by_timestamp(kTime + 60).has_value()
+                        : log->read(12, 1, 30, ReadLimit::kAtLeastOneBatch).has_value()));
       CHECK(log->offline() == is_disk);
       CHECK(f.failures.empty() == !is_disk);
     }
@@ -279,7 +280,7 @@ TEST_CASE("the only in-sync replica reports a read error until the segment can b
   f.environment->shares_isr = [](const TopicPartition&) { return false; };
   const auto log = f.start();
   f.disk.fail_paths(f.file(10));
-  REQUIRE(!log->read(12, 1, INT64_MAX, true));
+  REQUIRE(!log->read(12, 1, INT64_MAX, ReadLimit::kAtLeastOneBatch));
   log->reader().recheck_unreadable();
   CHECK(f.problem(*log).starts_with(f.file(10) + " cannot be read: "));
   f.disk.fail_paths("");

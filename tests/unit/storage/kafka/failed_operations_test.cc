@@ -20,7 +20,7 @@ std::string visible_state(Log& log) {
   std::string out = fmt::format("{} [{}, {}) newest {}", log.topic_id().to_string(), log.log_start_offset(),
                                 log.log_end_offset(), log.find_max_timestamp()->timestamp);
   for (Offset o = log.log_start_offset(); o < log.log_end_offset(); ++o) {
-    const auto read = log.read(o, 1, INT64_MAX, true);
+    const auto read = log.read(o, 1, INT64_MAX, ReadLimit::kAtLeastOneBatch);
     REQUIRE(read);
     out += fmt::format(" {}@{}:{:x}", o, log.epoch_for_offset(o),
                        std::hash<std::string>{}(bytes_of(read->records)) & 0xffff);

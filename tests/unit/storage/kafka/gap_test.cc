@@ -25,7 +25,7 @@ struct GapFixture : LogFixture {
         REQUIRE(append(*log, Slice::copy_of(marker.text()), 0, AppendOrigin::kCoordinator));
       else
         REQUIRE(append(*log, batch_of(1)));
-      batches.push_back(bytes_of(log->read(offset, 1, INT64_MAX, true)->records));
+      batches.push_back(bytes_of(log->read(offset, 1, INT64_MAX, ReadLimit::kAtLeastOneBatch)->records));
     }
     REQUIRE(log->segment_count() == 4);
     REQUIRE(log->close());
@@ -44,7 +44,8 @@ struct GapFixture : LogFixture {
   void check_complete() {
     CHECK(log->gaps().empty());
     for (size_t i = 0; i < batches.size(); ++i)
-      CHECK(bytes_of(log->read(static_cast<Offset>(i), 1, INT64_MAX, true)->records) == batches[i]);
+      CHECK(bytes_of(log->read(static_cast<Offset>(i), 1, INT64_MAX, ReadLimit::kAtLeastOneBatch)->records) ==
+            batches[i]);
     const auto aborted = log->aborted_transactions(0, 12);
     CHECK((!aborted.empty() && aborted[0].first_offset == 1));
   }

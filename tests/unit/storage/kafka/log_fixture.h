@@ -141,8 +141,8 @@ inline std::vector<Offset> base_offsets(const Chain& chain) {
 }
 
 inline std::vector<Offset> read_bases(Log& log, Offset from, int64_t max_bytes = INT64_MAX, Offset upper = INT64_MAX,
-                                      bool at_least_one = true) {
-  auto r = log.read(from, max_bytes, upper, at_least_one);
+                                      ReadLimit read_limit = ReadLimit::kAtLeastOneBatch) {
+  auto r = log.read(from, max_bytes, upper, read_limit);
   REQUIRE(r);
   return base_offsets(r->records);
 }

@@ -169,7 +169,7 @@ TEST_CASE("deletion renames the log immediately and removes it after the delay e
     CHECK(renamed.size() == 255);
     CHECK(renamed.starts_with(std::string(200, 'x')));
     // Reads still succeed; appends are rejected.
-    CHECK(log->read(0, 1, INT64_MAX, true).has_value());
+    CHECK(log->read(0, 1, INT64_MAX, ReadLimit::kAtLeastOneBatch).has_value());
     CHECK(append(*log, batch_of(1)).error().code == kafka::ErrorCode::kNotLeaderOrFollower);
     m->remove_due(kTime + 59'999);
     CHECK(f.disk.present("/a/" + renamed));
@@ -353,7 +353,7 @@ TEST_CASE("real files: reads are file slices that outlive the segment's deletion
     auto log = m.find_log({"t", 1});
     for (int i = 0; i < 100; ++i) REQUIRE(append(*log, batch_of(2, kTime + i, {}, 100)));
     CHECK(log->segment_count() > 5);
-    auto r = log->read(0, 1000, INT64_MAX, true);
+    auto r = log->read(0, 1000, INT64_MAX, ReadLimit::kAtLeastOneBatch);
     REQUIRE(r);
     REQUIRE(r->records.pieces().size() == 1);
     const auto slice = std::get<FileSlice>(r->records.pieces()[0]);

@@ -453,7 +453,7 @@ class LogModel {
   void read_everything() {
     seen_.clear();
     for (Offset next = log_->log_start_offset(); next < end_;) {
-      const auto read = log_->read(next, INT64_MAX, INT64_MAX, true);
+      const auto read = log_->read(next, INT64_MAX, INT64_MAX, ReadLimit::kAtLeastOneBatch);
       expect(read.has_value(), "a read fails", next);
       const std::string bytes = bytes_of(read->records);
       if (bytes.empty()) break;
@@ -473,7 +473,7 @@ class LogModel {
 
   // Uses the offset index and the time index.
   void look_up(Offset offset) {
-    const auto read = log_->read(offset, 1, INT64_MAX, true);
+    const auto read = log_->read(offset, 1, INT64_MAX, ReadLimit::kAtLeastOneBatch);
     expect(read && base_offsets(read->records) == std::vector{offset}, "wrong offset lookup", offset);
     const auto found = log_->find_by_timestamp(batches_.at(offset).timestamp);
     expect(found && found->offset == offset, "wrong timestamp lookup", offset);

@@ -54,7 +54,7 @@ struct Moving : ManagerFixture {
   std::string contents() {
     std::string out;
     for (Offset at = log->log_start_offset(); at < log->log_end_offset();) {
-      const auto read = log->read(at, INT64_MAX, INT64_MAX, true);
+      const auto read = log->read(at, INT64_MAX, INT64_MAX, ReadLimit::kAtLeastOneBatch);
       REQUIRE(read);
       out += bytes_of(read->records);
       at = base_offsets(read->records).back() + 2;
@@ -76,7 +76,7 @@ TEST_CASE("a moved log continues in its new directory and existing references st
   CHECK(f.m->future_of(kTp).directory == "/b");
   CHECK(f.m->all().size() == 1);
   CHECK(complete_move(*f.m, 100) == false);  // the future log lags too far to block appends
-  const auto reader = f.log->read(0, 100, INT64_MAX, true);
+  const auto reader = f.log->read(0, 100, INT64_MAX, ReadLimit::kAtLeastOneBatch);
   REQUIRE(complete_move(*f.m) == true);
 
   CHECK(f.m->find_log(kTp) == f.log);

@@ -23,8 +23,8 @@ TEST_CASE("an append assigns offsets and the leader epoch") {
   CHECK(read_bases(*log, 2) == std::vector<Offset>{0, 3});  // the batch that contains offset 2 is returned whole
   CHECK(read_bases(*log, 3) == std::vector<Offset>{3});
   CHECK(read_bases(*log, 5).empty());
-  CHECK(log->read(6, 1000, INT64_MAX, true).error().code == Errc::kOutOfRange);
-  const std::string all = bytes_of(log->read(0, 10000, INT64_MAX, true)->records);
+  CHECK(log->read(6, 1000, INT64_MAX, ReadLimit::kAtLeastOneBatch).error().code == Errc::kOutOfRange);
+  const std::string all = bytes_of(log->read(0, 10000, INT64_MAX, ReadLimit::kAtLeastOneBatch)->records);
   CHECK(BatchView(as_bytes(all)).leader_epoch() == 3);
   CHECK(BatchView(as_bytes(all)).crc_ok());
 }
@@ -38,8 +38,8 @@ TEST_CASE("a read returns whole batches within its limits and at least one on re
     const Offset base = from / 2 * 2;
     CHECK(read_bases(*log, from, size * 3 + 5).size() == std::min<size_t>(3, static_cast<size_t>((600 - base) / 2)));
     CHECK(read_bases(*log, from, size - 1) == std::vector<Offset>{base});
-    CHECK(read_bases(*log, from, size - 1, INT64_MAX, false).empty());
-    CHECK(read_bases(*log, from, 0, INT64_MAX, false).empty());
+    CHECK(read_bases(*log, from, size - 1, INT64_MAX, ReadLimit::kStrict).empty());
+    CHECK(read_bases(*log, from, 0, INT64_MAX, ReadLimit::kStrict).empty());
   }
   CHECK(read_bases(*log, 10, INT64_MAX, 14) == std::vector<Offset>{10, 12});
   CHECK(read_bases(*log, 10, INT64_MAX, 10).empty());
@@ -199,7 +199,7 @@ TEST_CASE("aborted transactions are indexed and hold the last stable offset unti
   CHECK(aborted[0].first_offset == 1);
   CHECK(log->aborted_transactions(5, 6).empty());
   // The read's end offset determines which aborted transactions apply to it.
-  CHECK(log->read(0, 1 << 20, 4, true)->end_offset == 4);
+  CHECK(log->read(0, 1 << 20, 4, ReadLimit::kAtLeastOneBatch)->end_offset == 4);
   CHECK(f.disk.contents("/data/t-0/00000000000000000000.txnindex").size() == 34);
   // A client may not write markers.
   const auto forged = append(*log, kafka::build_end_txn_marker(0, kTime, 0, 9, 0, {kafka::ControlType::kCommit, 0}));
@@ -282,7 +282,7 @@ TEST_CASE("retention deletes from the oldest segment on, never above the high wa
     log->set_high_watermark(10);
     CHECK(delete_old_segments(*log, kTime + 9000) == 2);
     CHECK(log->log_start_offset() == 5);
-    CHECK(log->read(4, 1, INT64_MAX, true).error().code == Errc::kOutOfRange);
+    CHECK(log->read(4, 1, INT64_MAX, ReadLimit::kAtLeastOneBatch).error().code == Errc::kOutOfRange);
     // If all segments expire, a new active segment is rolled first.
     CHECK(delete_old_segments(*log, kTime + 100'000) == 5);
     CHECK(log->log_start_offset() == 10);
@@ -329,7 +329,7 @@ TEST_CASE("a write that fails takes the directory offline and nothing is acknowl
   CHECK(log->log_end_offset() == 1);
   f.disk.fail_paths("");
   CHECK(!append(*log, batch_of(1)));  // the log stays offline
-  CHECK(!log->read(0, 1, INT64_MAX, true));
+  CHECK(!log->read(0, 1, INT64_MAX, ReadLimit::kAtLeastOneBatch));
 }
 
 TEST_CASE("the only in-sync replica stays readable on a full disk and resumes when space is freed") {
@@ -405,7 +405,7 @@ TEST_CASE("a follower accepts a message of magic 1 after a gap that no index can
     kafka::write_legacy(message, 1, offset, kTime, false, as_bytes("k"), as_bytes("v"));
     REQUIRE(follow(*log, Slice::copy_of(message.bytes())));
   }
-  CHECK(log->read(1, INT64_MAX, INT64_MAX, true)->end_offset == kAfterGap + 1);
+  CHECK(log->read(1, INT64_MAX, INT64_MAX, ReadLimit::kAtLeastOneBatch)->end_offset == kAfterGap + 1);
   CHECK(f.load(false)->log_end_offset() == kAfterGap + 1);
 }
 
@@ -479,7 +479,7 @@ TEST_CASE("LogAppendTime and broker-side compression rewrite the batch and keep 
   auto r = append(*log, batch_of(3, 5), 0, AppendOrigin::kClient, kTime + 77);
   REQUIRE(r);
   CHECK(r->log_append_time_ms == kTime + 77);
-  const std::string all = bytes_of(log->read(0, 10000, INT64_MAX, true)->records);
+  const std::string all = bytes_of(log->read(0, 10000, INT64_MAX, ReadLimit::kAtLeastOneBatch)->records);
   const BatchView view(as_bytes(all));
   CHECK(view.codec() == kafka::Codec::kZstd);
   CHECK(view.log_append_time());

@@ -64,7 +64,7 @@ TEST_CASE("concurrent appends each complete once and readers see whole batches i
       Offset next = 0;
       while (!stop || next < log->log_end_offset()) {
         log->set_high_watermark(log->log_end_offset());
-        const auto r = log->read(next, 5000, log->high_watermark(), true);
+        const auto r = log->read(next, 5000, log->high_watermark(), ReadLimit::kAtLeastOneBatch);
         if (!r) {
           ++bad;
           return;

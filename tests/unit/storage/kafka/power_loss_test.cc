@@ -42,7 +42,7 @@ TEST_CASE("power loss at any operation loses only what was not flushed") {
     auto log = f.load(false, recovery_point);
     REQUIRE(log->log_end_offset() >= durable);
     for (Offset o = log->log_start_offset(); o < log->log_end_offset(); o += 2) {
-      auto r = log->read(o, 1, INT64_MAX, true);
+      auto r = log->read(o, 1, INT64_MAX, ReadLimit::kAtLeastOneBatch);
       REQUIRE(r);
       const std::string bytes = bytes_of(r->records);
       const BatchView batch(as_bytes(bytes));
@@ -159,7 +159,7 @@ TEST_CASE("truncated records do not replace newer ones after a power loss") {
       log = f.load(false, checkpoint);
       CHECK(log->log_end_offset() >= 15);
       for (Offset next = 0; next < log->log_end_offset(); next += 5) {
-        const std::string bytes = bytes_of(log->read(next, 1, INT64_MAX, true)->records);
+        const std::string bytes = bytes_of(log->read(next, 1, INT64_MAX, ReadLimit::kAtLeastOneBatch)->records);
         REQUIRE(!bytes.empty());
         const BatchView batch(as_bytes(bytes));
         REQUIRE(batch.crc_ok());

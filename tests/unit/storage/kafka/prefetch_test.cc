@@ -63,7 +63,8 @@ TEST_CASE("a cached read opens no file that another thread evicts meanwhile") {
   int checks = 0;
   for (int evict_at = 0; evict_at <= checks; ++evict_at) {
     CAPTURE(evict_at);
-    REQUIRE(log->read(3000, 1000, 5000, true));  // opens the files, and caches another block of the index
+    // This read opens the files, and caches another block of the index.
+    REQUIRE(log->read(3000, 1000, 5000, ReadLimit::kAtLeastOneBatch));
     checks = 0;
     f.disk.on_cache_check([&] {
       if (checks++ == evict_at) f.disk.open_files().close_idle(100);

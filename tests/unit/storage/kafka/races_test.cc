@@ -58,7 +58,7 @@ TEST_CASE("races: compaction and a read start during a truncation") {
   once(f.watched.before_sync, [&] {
     f.remove_deleted();
     f.cleaner->wake_workers();
-    const auto read = f.log->read(40, 100, INT64_MAX, true);
+    const auto read = f.log->read(40, 100, INT64_MAX, ReadLimit::kAtLeastOneBatch);
     REQUIRE(!read);
     f.log->storage_failed(read.error(), "reading");
   });
@@ -70,7 +70,7 @@ TEST_CASE("races: a reader of a deleted log does not fail the directory") {
   Raced f;
   REQUIRE(f.logs->remove(kCompacted));
   f.remove_deleted();
-  const auto read = f.log->read(0, 100, INT64_MAX, true);
+  const auto read = f.log->read(0, 100, INT64_MAX, ReadLimit::kAtLeastOneBatch);
   REQUIRE(!read);
   f.log->storage_failed(read.error(), "reading");
   CHECK(f.failures.empty());
@@ -82,8 +82,8 @@ TEST_CASE("races: a reader whose segment is replaced reads the new one") {
     f.cleaner->wake_workers();
     f.remove_deleted();
   });
-  SUBCASE("fetch") { CHECK(f.log->read(0, 100, INT64_MAX, true)); }
-  SUBCASE("committed") { CHECK(f.log->read_committed(0, 100, INT64_MAX, true)); }
+  SUBCASE("fetch") { CHECK(f.log->read(0, 100, INT64_MAX, ReadLimit::kAtLeastOneBatch)); }
+  SUBCASE("committed") { CHECK(f.log->read_committed(0, 100, INT64_MAX, ReadLimit::kAtLeastOneBatch)); }
   SUBCASE("by time") { CHECK(f.log->find_by_timestamp(kTime)); }
 }
 
@@ -107,7 +107,7 @@ TEST_CASE("races: a read does not cache a position from before a truncation") {
   const auto log = make(*m, {"t", 0});
   for (int i = 0; i < 2; ++i) REQUIRE(append(*log, batch_of(1)));
   once(f.watched.after_read, [&] { REQUIRE(truncate(*log, 1)); });
-  REQUIRE(log->read(0, INT64_MAX, INT64_MAX, true));
+  REQUIRE(log->read(0, INT64_MAX, INT64_MAX, ReadLimit::kAtLeastOneBatch));
   for (int i = 0; i < 2; ++i) REQUIRE(append(*log, batch_of(1, kTime, {}, 50)));
   CHECK(read_bases(*log, 2) == std::vector<Offset>{2});
 }

@@ -100,7 +100,7 @@ TEST_CASE("a corrupt flushed segment stops neither the replay of producers nor r
     const auto log = f.load(false, 20);
     CHECK(log->log_end_offset() == 20);
     CHECK(append(*log, batch_of(2, kTime, f.of_producer(18)))->duplicate);
-    CHECK(log->read(4 + 2 * batch, 1, INT64_MAX, true).error().code == Errc::kCorrupt);
+    CHECK(log->read(4 + 2 * batch, 1, INT64_MAX, ReadLimit::kAtLeastOneBatch).error().code == Errc::kCorrupt);
     CHECK(read_bases(*log, 8) == std::vector<Offset>{8, 10});
   }
 }

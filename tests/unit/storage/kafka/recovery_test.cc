@@ -324,7 +324,7 @@ TEST_CASE("the checkpointed log start offset applies to reads and leader epochs"
   REQUIRE(write_five(f)->close());
   auto log = f.load(true, 0, 5);
   CHECK(log->log_start_offset() == 5);
-  CHECK(log->read(4, 1, INT64_MAX, true).error().code == Errc::kOutOfRange);
+  CHECK(log->read(4, 1, INT64_MAX, ReadLimit::kAtLeastOneBatch).error().code == Errc::kOutOfRange);
   CHECK(log->end_offset_for_epoch(2).end_offset == 6);
   CHECK(log->epoch_for_offset(4) == -1);
 }

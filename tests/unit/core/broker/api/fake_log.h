@@ -63,8 +63,9 @@ class FakeLog final : public PartitionLog {
   Result<LogReadInfo> read_cached(const LogReadRequest& r) override {
     if (before_read) before_read();
     if (cold) return fail(Errc::kWouldBlock);
-    return r.committed ? read_committed(r.from, r.max_bytes, r.upper_bound, r.at_least_one)
-                       : read(r.from, r.max_bytes, r.upper_bound, r.at_least_one);
+    const ReadLimit read_limit = r.at_least_one ? ReadLimit::kAtLeastOneBatch : ReadLimit::kStrict;
+    return r.committed ? read_committed(r.from, r.max_bytes, r.upper_bound, read_limit)
+                       : read(r.from, r.max_bytes, r.upper_bound, read_limit);
   }
   void prefetch(const LogReadRequest&, std::move_only_function<void()> done) override { prefetched = std::move(done); }
   void finish_prefetch() {
@@ -72,12 +73,13 @@ class FakeLog final : public PartitionLog {
     std::exchange(prefetched, nullptr)();
   }
   void submit_search(std::move_only_function<void()> job) override { job(); }
-  Result<LogReadInfo> read_committed(Offset from, int64_t max_bytes, Offset upper_bound, bool at_least_one) override {
-    auto out = read(from, max_bytes, upper_bound, at_least_one);
+  Result<LogReadInfo> read_committed(Offset from, int64_t max_bytes, Offset upper_bound,
+                                     ReadLimit read_limit) override {
+    auto out = read(from, max_bytes, upper_bound, read_limit);
     if (out) out->aborted = aborted;
     return out;
   }
-  Result<LogReadInfo> read(Offset from, int64_t max_bytes, Offset upper_bound, bool at_least_one) override {
+  Result<LogReadInfo> read(Offset from, int64_t max_bytes, Offset upper_bound, ReadLimit read_limit) override {
     std::lock_guard lock(mutex_);
     if (is_offline) return fail(Errc::kIo, "offline");
     if (read_error) return fail(*read_error, "injected");
@@ -90,7 +92,9 @@ class FakeLog final : public PartitionLog {
       if (view.last_offset() < from) continue;
       if (view.last_offset() >= upper_bound) break;
       const bool first = out.records.empty();
-      if (bytes + static_cast<int64_t>(batch.size()) > max_bytes && !(first && at_least_one)) break;
+      if (bytes + static_cast<int64_t>(batch.size()) > max_bytes &&
+          !(first && read_limit == ReadLimit::kAtLeastOneBatch))
+        break;
       bytes += static_cast<int64_t>(batch.size());
       out.records.append(batch);
     }
@@ -180,7 +184,7 @@ class FakeLog final : public PartitionLog {
   std::vector<LogGap> gaps() const override { return {}; }
   void fill_gap(Offset offset, Slice, LeaderEpoch, OffsetDone done) override { done(offset); }
   void load_batch(Offset offset, std::move_only_function<void(Slice)> done) override {
-    const auto found = read(offset, 1, INT64_MAX, true);
+    const auto found = read(offset, 1, INT64_MAX, ReadLimit::kAtLeastOneBatch);
     done(found && !found->records.empty() ? std::get<Slice>(found->records.pieces()[0]) : Slice());
   }
   Status set_log_start_offset(Offset offset) override {

@@ -286,7 +286,7 @@ TEST_CASE("a new coordinator loads only after its last follower append has compl
   CoordinatorFixture c;
   REQUIRE(c.commit(7, c.f.reactor.now().wall_ms) == kafka::ErrorCode::kNone);
   FakeLog& log = c.f.store.log(kTopic, 0);
-  const Slice last = *c.f.store.load(log.read(0, 1000, 1, true)->records);
+  const Slice last = *c.f.store.load(log.read(0, 1000, 1, ReadLimit::kAtLeastOneBatch)->records);
   log.truncate_to(0, 0, [](Status) {});
   c.f.broker->replicas().find(kTopic, 0)->stop();
   log.busy = true;

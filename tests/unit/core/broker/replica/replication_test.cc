@@ -436,7 +436,7 @@ TEST_CASE("a follower that rejoins compares its last batch with the leader's, an
   }
   SUBCASE("the same batch") {
     f.set_leader(0, 1, 7, false);
-    partition.records = Chain(copy.read(0, 1000, 1, true)->records);
+    partition.records = Chain(copy.read(0, 1000, 1, ReadLimit::kAtLeastOneBatch)->records);
     respond(response);
     CHECK(offsets == std::vector<Offset>{0, 1});
     respond({});  // a fetch session does not repeat the high watermark

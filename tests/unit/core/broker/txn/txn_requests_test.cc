@@ -111,7 +111,7 @@ Offset committed(Node& n, const std::string& group) {
 // Returns the partition's last batch as a marker, or nullopt if it is not a control batch.
 std::optional<kafka::EndTxnMarker> last_marker(Node& n, const std::string& topic, int32_t partition) {
   auto& log = n.data.store.log(topic, partition);
-  const auto read = log.read(log.log_end_offset() - 1, 1 << 20, INT64_MAX, true);
+  const auto read = log.read(log.log_end_offset() - 1, 1 << 20, INT64_MAX, ReadLimit::kAtLeastOneBatch);
   const Slice bytes = *n.data.store.load(read->records);
   const kafka::BatchView batch(bytes.bytes());
   if (!batch.control()) return std::nullopt;
