@@ -91,7 +91,7 @@ Result<Bytes> BatchScan::window(size_t need) {
   return Bytes(buffer_).first(buffer_size_);
 }
 
-Result<std::optional<BatchScan::Batch>> BatchScan::next(bool check_crc) {
+Result<std::optional<BatchScan::Batch>> BatchScan::next(CrcCheck crc) {
   if (position_ >= end_) return std::nullopt;
   const auto left = static_cast<size_t>(end_ - position_);
   KZ_TRY(Bytes bytes, window(std::min(left, kBatchHeaderSize)));
@@ -106,7 +106,7 @@ Result<std::optional<BatchScan::Batch>> BatchScan::next(bool check_crc) {
   KZ_TRY(bytes, window(size));
   if (bytes.size() < size) return std::nullopt;
   bytes = bytes.first(size);
-  if (check_crc && !(info->magic == 2 ? BatchView(bytes).crc_ok() : kafka::legacy_crc_ok(bytes)))
+  if (crc == CrcCheck::kVerify && !(info->magic == 2 ? BatchView(bytes).crc_ok() : kafka::legacy_crc_ok(bytes)))
     return fail(Errc::kChecksum, "record batch", position_);
   position_ += info->size;
   return Batch{*info, bytes};

@@ -60,6 +60,9 @@ class HeaderScan {
   std::array<std::byte, kChunk> chunk_;
 };
 
+// Whether a scan verifies the CRC of each batch.
+enum class CrcCheck : uint8_t { kSkip, kVerify };
+
 // Iterates over the whole batches in [position, end), reusing one buffer.
 class BatchScan {
  public:
@@ -71,8 +74,8 @@ class BatchScan {
     BatchInfo info;
     Bytes bytes;  // valid until the next call
   };
-  // Returns nullopt at the end, or if only a partial batch remains. With `check_crc`, a CRC mismatch is kChecksum.
-  Result<std::optional<Batch>> next(bool check_crc);
+  // Returns nullopt at the end, or if only a partial batch remains. With kVerify, a CRC mismatch is kChecksum.
+  Result<std::optional<Batch>> next(CrcCheck crc);
   int64_t position() const { return position_; }  // of the next batch
 
  private:

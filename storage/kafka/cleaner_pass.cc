@@ -60,8 +60,7 @@ Status CleaningPass::for_each_batch(Segment& segment, int64_t position, Each eac
   last_read_ = &segment;
 
   while (scan.position() < size) {
-    // `true` verifies the CRC of the batch.
-    const auto read = scan.next(true);
+    const auto read = scan.next(CrcCheck::kVerify);
 
     // A failed read is no error of the disk if retention or a truncation has removed the segment meanwhile. If another
     // program has deleted the file, only this log is affected. report_unreadable() logs the problem, and returns true

@@ -668,9 +668,9 @@ Status LocalLog::swap_in(const SegmentList& old, const std::shared_ptr<Segment>&
   }();
 
   // The records that supersede the removed ones must be durable, and no roll marker may describe the old segments.
-  // Flushing up to the active segment achieves both; `false` leaves that segment itself out.
-  Status ready =
-      unchanged ? flusher_.flush_to(active_segment().base(), false) : fail(Errc::kCancelled, "segments to clean");
+  // Flushing up to the active segment achieves both.
+  Status ready = unchanged ? flusher_.flush_to(active_segment().base(), FlushScope::kBelowOffset)
+                           : fail(Errc::kCancelled, "segments to clean");
   if (ready && is_cleaning_canceled()) ready = fail(Errc::kCancelled, "cleaning");  // checked after the slow flush
 
   // The .swap name must be durable before other renames, because a file system may persist renames out of order.

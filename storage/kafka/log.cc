@@ -72,7 +72,7 @@ void Log::after_required_flush(Offset end, Done done) {
   lock.unlock();
   if (!required) return done(Status{});
   segments().env().run_in_background([self = shared_from_this(), end, done = std::move(done)]() mutable {
-    done(self->flusher().flush_to(end, false));
+    done(self->flusher().flush_to(end, FlushScope::kBelowOffset));
   });
 }
 
@@ -91,13 +91,14 @@ void Log::before_next_fetch(Done done) {
 // ---- Role changes ----
 
 // Returns an error if the log is offline or closed, or if the job is fenced by a newer role.
-std::optional<AppendFailure> Log::check_writable(LeaderEpoch epoch, bool as_leader) const {
+std::optional<AppendFailure> Log::check_writable(LeaderEpoch epoch, WriterRole role) const {
   using kafka::ErrorCode;
   if (offline()) return AppendFailure{ErrorCode::kKafkaStorageError, "The log directory is offline.", {}};
   if (local_.closed()) return AppendFailure{ErrorCode::kNotLeaderOrFollower, "The log is closed.", {}};
 
   // A job submitted before a role change is rejected. The client retries, and its batch is appended in the new epoch. A
   // job without an epoch, such as an append to a future replica, is never fenced.
+  const bool as_leader = role == WriterRole::kLeader;
   const bool matches_role = epoch == role_epoch_ && as_leader == is_leader_;
   if (epoch < 0 || epoch > role_epoch_ || matches_role) return std::nullopt;
   return AppendFailure{
@@ -152,7 +153,7 @@ void sync_topic_id_before_first_append(LocalLog& log) {
   if (!empty || !log.flusher().topic_id_unsynced()) return;
 
   // The flusher reports its own failure. If the log stays online, as on a full disk, its next flush syncs the id.
-  const auto flush = [&log] { return log.flusher().flush_to(0, false); };
+  const auto flush = [&log] { return log.flusher().flush_to(0, FlushScope::kBelowOffset); };
   log.jobs().submit(JobThread::kDisk, flush, PartitionLog::ChangeDone());
 }
 
@@ -300,8 +301,7 @@ std::optional<AppendResult> Log::write_batch(LeaderAppend& p, DiskWait wait) {
 
   {
     MutexLock lock(mutex());
-    // `true` checks the job as one of a leader.
-    if (auto why = check_writable(p.epoch, true)) return std::unexpected(std::move(*why));
+    if (auto why = check_writable(p.epoch, WriterRole::kLeader)) return std::unexpected(std::move(*why));
     config = local_.config_locked();
   }
   if (static_cast<int64_t>(bytes.size()) > config->segment_bytes)
@@ -413,8 +413,7 @@ AppendResult Log::write_fetched(const Slice& records, LeaderEpoch epoch, Now now
   int64_t segment_bytes = 0;
   {
     MutexLock lock(mutex());
-    // `false` checks the job as one of a follower.
-    if (auto why = check_writable(epoch, false)) return std::unexpected(std::move(*why));
+    if (auto why = check_writable(epoch, WriterRole::kFollower)) return std::unexpected(std::move(*why));
     segment_bytes = local_.config_locked()->segment_bytes;
   }
 
@@ -649,7 +648,9 @@ Status Log::check_truncation(Offset offset, LeaderEpoch epoch) const {
   if (offset < 0) return fail(Errc::kInvalidArgument, "truncation offset", offset);
   MutexLock lock(mutex());
   if (offline()) return fail(Errc::kIo, "log directory is offline");
-  return check_writable(epoch, false) ? fail(Errc::kCancelled, "truncation for an old leader epoch", epoch) : Status{};
+  return check_writable(epoch, WriterRole::kFollower)
+             ? fail(Errc::kCancelled, "truncation for an old leader epoch", epoch)
+             : Status{};
 }
 
 // Errors are logged by SetAsideRecords::review().

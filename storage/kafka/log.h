@@ -97,7 +97,7 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   bool has_producer(int64_t producer_id) const override;
   ProducerTxnState txn_state(int64_t producer_id, int16_t producer_epoch) const override;
   ProducerSummary producer_summary() const override;
-  Status flush() override { return flusher().flush_to(log_end_offset(), false); }
+  Status flush() override { return flusher().flush_to(log_end_offset(), FlushScope::kBelowOffset); }
   bool offline() const override { return segments().offline(); }
   void storage_failed(const Error& error, const char* doing) override KZ_EXCLUDES(mutex());
 
@@ -135,10 +135,12 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
  private:
   friend class LogMove;  // holds the job mutexes of two logs
 
+  // The role of this replica when a job was submitted.
+  enum class WriterRole : uint8_t { kFollower, kLeader };
   struct LeaderAppend;
   Mutex& job_mutex() const KZ_RETURNS_MUTEX(local_.job_mutex()) { return local_.job_mutex(); }
   Mutex& mutex() const KZ_RETURNS_MUTEX(local_.mutex()) { return local_.mutex(); }
-  std::optional<AppendFailure> check_writable(LeaderEpoch epoch, bool as_leader) const KZ_REQUIRES(mutex());
+  std::optional<AppendFailure> check_writable(LeaderEpoch epoch, WriterRole role) const KZ_REQUIRES(mutex());
   Status check_truncation(Offset offset, LeaderEpoch epoch) const KZ_REQUIRES(job_mutex()) KZ_EXCLUDES(mutex());
   static std::unexpected<AppendFailure> reject(kafka::ErrorCode code, std::string message) {
     return std::unexpected(AppendFailure{code, std::move(message), {}});

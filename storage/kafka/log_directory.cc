@@ -287,7 +287,7 @@ Status LogDirectory::write_checkpoints(CheckpointKind kind) {
       log_starts[tp] = log->log_start_offset();
     if (due(CheckpointKind::kHighWatermarks)) high_watermarks[tp] = log->high_watermark();
     // Writing epochs only with the recovery point is enough: recovery rebuilds later epochs from the batches.
-    if (due(CheckpointKind::kRecoveryPoints)) KZ_RETURN_IF_ERROR(log->flusher().write_epochs(false));
+    if (due(CheckpointKind::kRecoveryPoints)) KZ_RETURN_IF_ERROR(log->flusher().write_epochs(DirectorySync::kDeferred));
   }
 
   std::vector<CheckpointWriter::Content> files;

@@ -50,7 +50,7 @@ bool LogFlusher::topic_id_unsynced() const {
   return topic_id_dirty_;
 }
 
-Status LogFlusher::write_epochs(bool sync) {
+Status LogFlusher::write_epochs(DirectorySync directory_sync) {
   MutexLock one_writer(epochs_file_mutex_);  // concurrent writers would share the temporary file
   std::string text;
   std::string path;
@@ -63,8 +63,9 @@ Status LogFlusher::write_epochs(bool sync) {
     path = segments_.dir_locked() + "/" + kEpochCheckpointName;
   }
 
+  const bool sync_dir = directory_sync == DirectorySync::kImmediate;
   if (auto ok = segments_.env().sync_whole_file_system ? segments_.fs().replace_file(path, text)
-                                                       : segments_.fs().write_atomically(path, text, sync);
+                                                       : segments_.fs().write_atomically(path, text, sync_dir);
       !ok) {
     MutexLock lock(segments_.mutex_);
     epochs_dirty_ = true;
@@ -81,7 +82,7 @@ Status LogFlusher::flush_if_due(Now now, int64_t flush_ms) {
     if (now.wall_ms - last_flush_ms_ < flush_ms) return {};
     last_flush_ms_ = now.wall_ms;
   }
-  return flush_to(segments_.end_offset(), false);
+  return flush_to(segments_.end_offset(), FlushScope::kBelowOffset);
 }
 
 void LogFlusher::write_active_indexes() {
@@ -100,13 +101,14 @@ void LogFlusher::write_active_indexes() {
 }
 
 void LogFlusher::flush_async(Offset offset) {
-  segments_.env().run_in_background([this, owner = retain_owner_(), offset] { (void)flush_to(offset, false); });
+  segments_.env().run_in_background(
+      [this, owner = retain_owner_(), offset] { (void)flush_to(offset, FlushScope::kBelowOffset); });
 }
 
 // The recovery point advances last, after the batches, indexes, epochs and directory entries below it are durable.
 // Segments with a roll marker are flushed whatever `offset` is, because sealing a segment changes its files. A roll
 // marker is an empty file that records the size of a segment from its roll until it has been synced (roll_marker.h).
-Status LogFlusher::flush_to(Offset offset, bool with_active) {
+Status LogFlusher::flush_to(Offset offset, FlushScope flush_scope) {
   MutexLock one_at_a_time(flush_mutex_);
   SegmentList segments;
   bool names = false;
@@ -121,6 +123,7 @@ Status LogFlusher::flush_to(Offset offset, bool with_active) {
     if (segments_.offline()) return fail(Errc::kIo, "log directory is offline");
     if (segments_.renamed_for_deletion()) return {};  // the log is about to be deleted
     offset = std::min(offset, segments_.end_offset());
+    const bool with_active = flush_scope == FlushScope::kWithActiveSegment;
     const bool already_durable = offset <= recovery_point_ && !with_active && !directory_dirty_;
     if (already_durable) return {};
 
@@ -158,8 +161,7 @@ Status LogFlusher::flush_to(Offset offset, bool with_active) {
   }
 
   // Sync the metadata files, and then the directory entries. Only after that are the roll markers unnecessary.
-  // `false` omits only the sync of the directory, which follows below.
-  if (ok) ok = write_epochs(false);
+  if (ok) ok = write_epochs(DirectorySync::kDeferred);  // the directory is synced below
   if (ok && metadata && !together) {
     ok = sync_partition_metadata(segments_.fs(), directory);
     if (!ok && ok.error().code == Errc::kNotFound)
@@ -227,8 +229,7 @@ void LogFlusher::snapshot_producers_async(Offset offset) {
           directory = segments_.dir_locked();
         }
 
-        // `true` syncs the file.
-        const Status written = write_snapshot(segments_.fs(), directory, offset, bytes, true);
+        const Status written = write_snapshot(segments_.fs(), directory, offset, bytes, SnapshotSync::kSync);
         if (written || segments_.offline()) return;
         segments_.logger().warn(
             "{}", explain(fmt::format("Cannot write the producer snapshot at offset {}", offset), written.error()));
@@ -252,12 +253,13 @@ Status LogFlusher::close() {
     const bool sync = !producers_.empty() && !segments_.env().sync_whole_file_system;
     const std::string bytes = producers_.encode_snapshot();
     lock.unlock();
-    KZ_RETURN_IF_ERROR(write_snapshot(segments_.fs(), segments_.dir(), segments_.end_offset(), bytes, sync));
+    KZ_RETURN_IF_ERROR(write_snapshot(segments_.fs(), segments_.dir(), segments_.end_offset(), bytes,
+                                      sync ? SnapshotSync::kSync : SnapshotSync::kSkip));
     lock.lock();
     last_snapshot_offset_ = segments_.end_offset();
   }
   lock.unlock();
-  return flush_to(segments_.end_offset(), true);
+  return flush_to(segments_.end_offset(), FlushScope::kWithActiveSegment);
 }
 
 void LogFlusher::exchange(LogFlusher& future) {

@@ -6,6 +6,15 @@
 
 namespace kz::storage {
 
+// The segments that a flush up to an offset syncs.
+enum class FlushScope : uint8_t {
+  kBelowOffset,        // those with records below the offset
+  kWithActiveSegment,  // also the active segment, even if it has no such record
+};
+
+// Whether a file's directory is synced as part of the write, or by the next flush.
+enum class DirectorySync : uint8_t { kDeferred, kImmediate };
+
 // A member of LocalLog. Thread-safe. All records below the recovery point are durable, with their indexes and epochs.
 class LogFlusher {
  public:
@@ -17,9 +26,9 @@ class LogFlusher {
   Status set_topic_id(kafka::Uuid id);                               // writes partition.metadata
   bool topic_id_unsynced() const KZ_EXCLUDES(&LogSegments::mutex_);  // a power failure could lose that file
   // Writes leader-epoch-checkpoint if the epoch cache has changed.
-  Status write_epochs(bool sync) KZ_EXCLUDES(epochs_file_mutex_, &LogSegments::mutex_);
-  // Makes the records below `offset` durable. `with_active` syncs the active segment even if it has none of them.
-  Status flush_to(Offset offset, bool with_active) KZ_EXCLUDES(flush_mutex_, &LogSegments::mutex_);
+  Status write_epochs(DirectorySync directory_sync) KZ_EXCLUDES(epochs_file_mutex_, &LogSegments::mutex_);
+  // Makes the records below `offset` durable.
+  Status flush_to(Offset offset, FlushScope flush_scope) KZ_EXCLUDES(flush_mutex_, &LogSegments::mutex_);
   // Flushes the log if it has unflushed records and `flush_ms` have elapsed.
   Status flush_if_due(Now now, int64_t flush_ms);
   // Writes the buffered index entries of the active segment, for the tools that read its files. Syncs nothing, and does

@@ -40,10 +40,11 @@ Result<std::vector<Offset>> list_snapshots(FileSystem& fs, const std::string& di
   return out;
 }
 
-Status write_snapshot(FileSystem& fs, const std::string& dir, Offset offset, std::string_view bytes, bool sync) {
+Status write_snapshot(FileSystem& fs, const std::string& dir, Offset offset, std::string_view bytes,
+                      SnapshotSync sync) {
   KZ_TRY(auto file, fs.open(path_of(dir, offset), OpenMode::kTruncate));
   KZ_RETURN_IF_ERROR(file->pwrite(as_bytes(bytes), 0));
-  return sync ? file->sync() : Status{};
+  return sync == SnapshotSync::kSync ? file->sync() : Status{};
 }
 
 Status remove_snapshot(FileSystem& fs, const std::string& dir, Offset offset) {
@@ -114,8 +115,7 @@ Result<Offset> rebuild_producers(FileSystem& fs, const std::string& dir, const S
 
     BatchScan scan(segment.file(), (*first)->position, segment.size());
     for (;;) {
-      // `false` skips the check of the CRC.
-      const auto found = scan.next(false);
+      const auto found = scan.next(CrcCheck::kSkip);
       if (was_deleted(found)) break;
       if (!found && !is_corruption(found.error())) return std::unexpected(found.error());
       if (!found) report_corruption(segment, found.error());

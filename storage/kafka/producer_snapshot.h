@@ -15,9 +15,12 @@ namespace kz::storage {
 using SegmentMap = std::map<Offset, std::shared_ptr<Segment>>;
 using SegmentList = std::vector<std::shared_ptr<Segment>>;  // oldest first
 
+// Whether write_snapshot() syncs the file.
+enum class SnapshotSync : uint8_t { kSkip, kSync };
+
 // Returns the offsets of the snapshot files in `dir`, in ascending order.
 Result<std::vector<Offset>> list_snapshots(FileSystem& fs, const std::string& dir);
-Status write_snapshot(FileSystem& fs, const std::string& dir, Offset offset, std::string_view bytes, bool sync);
+Status write_snapshot(FileSystem& fs, const std::string& dir, Offset offset, std::string_view bytes, SnapshotSync sync);
 Status remove_snapshot(FileSystem& fs, const std::string& dir, Offset offset);
 
 enum class LaterSnapshots : uint8_t { kDelete, kKeep };

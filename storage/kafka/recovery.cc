@@ -45,8 +45,7 @@ Result<int64_t> recover_segment(Segment& segment, Offset limit, const LoadOption
   std::string why = "incomplete batch";
   bool torn = true;
   for (;;) {
-    // `true` verifies the CRC of the batch.
-    auto batch = scan.next(true);
+    auto batch = scan.next(CrcCheck::kVerify);
     if (!batch) {
       if (!is_corruption(batch.error())) return std::unexpected(batch.error());
       why = fmt::format("{} ({})", error_text(batch.error()), batch.error().what);
@@ -604,7 +603,9 @@ class LogLoader {
 
     // After a recovery, write a snapshot, so that another crash does not repeat the replay.
     if (!clean_ && out_.log_end_offset > out_.last_snapshot_offset && !out_.producers.empty()) {
-      if (auto ok = write_snapshot(fs_, dir_, out_.log_end_offset, out_.producers.encode_snapshot(), false); ok)
+      if (auto ok =
+              write_snapshot(fs_, dir_, out_.log_end_offset, out_.producers.encode_snapshot(), SnapshotSync::kSkip);
+          ok)
         out_.last_snapshot_offset = out_.log_end_offset;
       else if (!is_resource_exhausted(ok.error()))
         return std::unexpected(ok.error());

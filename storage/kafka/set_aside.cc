@@ -71,8 +71,8 @@ Status for_each_valid_batch(File& file, Offset base, int64_t position,
   for (int64_t budget_bytes = 16 * size; position < size && budget_bytes > 0;) {
     constexpr size_t kReadAheadBytes = 4096;
     BatchScan scan(file, position, size, kReadAheadBytes);
-    auto batch = scan.next(true);
-    for (; batch && *batch; batch = scan.next(true)) KZ_RETURN_IF_ERROR(each(**batch));
+    auto batch = scan.next(CrcCheck::kVerify);
+    for (; batch && *batch; batch = scan.next(CrcCheck::kVerify)) KZ_RETURN_IF_ERROR(each(**batch));
     if (!batch && !is_corruption(batch.error())) return std::unexpected(batch.error());
 
     // The scan has stopped, at the end or at invalid bytes. Continue at the next plausible header.

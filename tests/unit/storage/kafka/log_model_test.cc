@@ -326,7 +326,7 @@ class LogModel {
   void checkpoint() {
     note("checkpoint");
     const Offset recovery_point = log_->recovery_point();
-    if (!log_->flusher().write_epochs(false)) return;
+    if (!log_->flusher().write_epochs(storage::DirectorySync::kDeferred)) return;
     checkpointed_recovery_point_ = recovery_point;
     checkpointed_start_ = log_->log_start_offset() > log_->segments().first_base() ? log_->log_start_offset() : 0;
   }

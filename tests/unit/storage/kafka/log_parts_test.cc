@@ -65,7 +65,7 @@ TEST_CASE_FIXTURE(SegmentsFixture, "LogReader: bytes after the end offset are in
 TEST_CASE_FIXTURE(SegmentsFixture, "LogFlusher: a flush writes the epochs and advances the recovery point") {
   state.epochs_changed = state.epochs.assign(7, 0);
   storage::LogFlusher flusher(state, segments, state.epochs, state.producers, no_owner);
-  REQUIRE(flusher.flush_to(2, false));
+  REQUIRE(flusher.flush_to(2, storage::FlushScope::kBelowOffset));
   CHECK(disk.read_file(dir + "/" + storage::kEpochCheckpointName).value() == "0\n1\n7 0\n");
   {
     MutexLock lock(storage::LogLocksForTests::state(segments));

@@ -153,7 +153,7 @@ TEST_CASE("truncated records do not replace newer ones after a power loss") {
       REQUIRE(truncate(*log, 15));
       f.environment->background = [](auto) { return true; };  // a busy disk: background flushes never run
       for (int i = 0; i < 4; ++i) REQUIRE(append(*log, batch_of(5), 101));
-      REQUIRE(log->flusher().write_epochs(true));
+      REQUIRE(log->flusher().write_epochs(storage::DirectorySync::kImmediate));
       f.disk.power_loss();
       f.environment->background = nullptr;
       log = f.load(false, checkpoint);
