@@ -31,7 +31,9 @@ void ControllerChannelManager::send(BrokerId broker, ControlRequest request) {
     }
     if (!leadership && deletions.empty()) return;
     ControlResponse response{broker, std::move(result), std::move(deletions)};
-    events_.enqueue({{}, [this, r = std::move(response)]() mutable { return handle_(std::move(r)); }, true});
+    events_.enqueue({.key = {},
+                     .run = [this, r = std::move(response)]() mutable { return handle_(std::move(r)); },
+                     .needs_active = true});
   };
 
   channel->second->send(

@@ -64,10 +64,9 @@ void Controller::on_watch(ZkWatch what, const std::string& path) {
   if (p == zkpath::kController) return elector_.on_znode_changed();
   if (!active()) return;
 
-  // An event is dropped if one with the same key is still queued. `true` skips it if this broker has resigned by its
-  // turn.
+  // An event is dropped if one with the same key is still queued.
   const auto event = [this](std::string key, std::move_only_function<Task<>()> run) {
-    events_.enqueue({std::move(key), std::move(run), true});
+    events_.enqueue({.key = std::move(key), .run = std::move(run), .needs_active = true});
   };
   if (p == zkpath::kBrokerIds) {
     event("brokers", [this] { return process_broker_change(); });
@@ -227,8 +226,8 @@ Task<> Controller::start_state_machines() {
       // adopt_state() marks the partition as offline if its leader is not online, or if an ISR member has restarted
       // unnoticed. Such a member may have lost records, so it is no recipient until an election has removed it.
       const std::vector<BrokerId> recipients = partitions_.adopt_state(tp);
-      // `false` is the request's is_new flag. As in Apache Kafka, a topic that is being deleted is included.
-      batch_.add_leader_and_isr_only(recipients, tp, false);
+      // As in Apache Kafka, a topic that is being deleted is included.
+      batch_.add_leader_and_isr_only(recipients, tp, ReplicaAge::kExisting);
       // The UpdateMetadata above has left such a topic out. This one has leader -2, which makes the brokers drop the
       // partition from their metadata even while the deletion is halted.
       if (deleting && !recipients.empty()) batch_.add_update_metadata(context_.live_brokers(), {tp});
@@ -353,7 +352,8 @@ void Controller::confirm_live_brokers() {
     if (id == config_.broker_id || !channels_.contains(id)) continue;
     context_.unconfirmed.insert(id);
     const auto on_response = [this, id, round](const kafka::BrokerLogReports&) {
-      events_.enqueue({{}, [this, id, round] { return on_broker_confirmed(id, round); }, true});
+      events_.enqueue(
+          {.key = {}, .run = [this, id, round] { return on_broker_confirmed(id, round); }, .needs_active = true});
     };
     channels_.at(id).query_log_ends({}, lifetime_.guard(on_response));
   }
@@ -511,7 +511,7 @@ Task<> Controller::on_leader_and_isr_response(BrokerId broker, LeadershipResult 
   co_await on_replicas_offline(fresh);
 
   // The failure may have been temporary, so each replica gets one more attempt. Its response can bring it back online.
-  for (const auto& [tp, id] : fresh) batch_.add_leader_and_isr_only({id}, tp, false);
+  for (const auto& [tp, id] : fresh) batch_.add_leader_and_isr_only({id}, tp, ReplicaAge::kExisting);
   batch_.flush();
 }
 
@@ -648,7 +648,8 @@ Task<> Controller::process_preferred_election() {
     if (!list) log_.error("{} cannot be read: {}", zkpath::kPreferredElection, r.data);
     RequestedElections requested =
         plan_requested_elections(context_, list ? *list : std::vector<TopicPartition>(), false, false);
-    co_await partitions_.elect(std::move(requested.partitions), ElectionKind::kPreferred, false);
+    co_await partitions_.elect(std::move(requested.partitions), ElectionKind::kPreferred,
+                               UncleanElection::kIfConfigured);
     ZkOp op = ZkOp::remove(zkpath::kPreferredElection);
     co_await zk_.write(std::move(op));
   }
@@ -660,14 +661,14 @@ void Controller::schedule_rebalance(Duration delay) {
   executor_.cancel(rebalance_timer_);
   rebalance_timer_ = executor_.after(delay, [this] {
     rebalance_timer_ = 0;
-    events_.enqueue({"rebalance", [this] { return auto_rebalance(); }, true});
+    events_.enqueue({.key = "rebalance", .run = [this] { return auto_rebalance(); }, .needs_active = true});
   });
 }
 
 Task<> Controller::auto_rebalance() {
   schedule_rebalance(ms(config_.leader_imbalance_check_interval_ms));
   co_await partitions_.elect(plan_rebalance(context_, config_.leader_imbalance_per_broker_percentage),
-                             ElectionKind::kPreferred, false);
+                             ElectionKind::kPreferred, UncleanElection::kIfConfigured);
 }
 
 // ---- requests ----
@@ -699,7 +700,7 @@ Task<> Controller::do_controlled_shutdown(BrokerId id, int64_t broker_epoch, Shu
   log_.info("Shutting down broker {}", id);
   context_.shutting_down.insert(id);
   ShutdownPlan plan = plan_shutdown(context_, id);
-  co_await partitions_.elect(std::move(plan.led), ElectionKind::kControlledShutdown, false);
+  co_await partitions_.elect(std::move(plan.led), ElectionKind::kControlledShutdown, UncleanElection::kIfConfigured);
   co_await replicas_.set_offline(std::move(plan.followed));
   events_.post([d = std::move(done), remaining = plan_shutdown(context_, id).led]() mutable {
     d(ErrorCode::kNone, std::move(remaining));

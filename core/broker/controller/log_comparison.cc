@@ -55,7 +55,9 @@ void LogComparison::request_reports(const std::vector<TopicPartition>& partition
     WithReports then = std::exchange(collection->next, nullptr);
     if (!then || alive.expired() || epoch != context_.epoch) return;
     events_.enqueue(
-        {{}, [collection, run = std::move(then)]() mutable { return run(std::move(collection->reports)); }, true});
+        {.key = {},
+         .run = [collection, run = std::move(then)]() mutable { return run(std::move(collection->reports)); },
+         .needs_active = true});
   };
   collection->outstanding = queries.size();
   // A negative kz.leader.election.wait.ms means that the election waits without a limit.
@@ -115,7 +117,8 @@ void LogComparison::elect_at(int64_t wall_ms, std::vector<TopicPartition> partit
   const int64_t wait_ms = config_.leader_election_wait_ms;
   const bool beyond_whole_wait = wait_ms >= 0 && now_ms < wall_ms && wall_ms - now_ms > wait_ms;
   if (now_ms >= wall_ms || beyond_whole_wait) {
-    return events_.enqueue({{}, [on_end, due = std::move(partitions)] { return on_end(due); }, true});
+    return events_.enqueue(
+        {.key = {}, .run = [on_end, due = std::move(partitions)] { return on_end(due); }, .needs_active = true});
   }
 
   executor_.after(ms(std::min<int64_t>(wall_ms - now_ms, 1000)),

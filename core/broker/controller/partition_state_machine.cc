@@ -185,22 +185,21 @@ Task<> PartitionStateMachine::initialize_partitions(std::vector<TopicPartition> 
       p.leadership_zxid = newest_registration;
       p.state = PartitionState::kOnline;
       state_log_.debug("Changed partition {} from New to Online with state {}", tp.text(), show(*p.leadership));
-      // `true` is is_new, which lets a broker create the log even while one of its log directories is offline.
-      batch_.add_leader_and_isr(recipients, tp, true);
+      batch_.add_leader_and_isr(recipients, tp, ReplicaAge::kNew);
     }
   }
 
   batch_.flush();
   // After leader epoch 0, a replica that may have committed records ignores is_new; see is_new_replica().
-  if (!existing.empty()) co_await adopt_states(std::move(existing), true);
+  if (!existing.empty()) co_await adopt_states(std::move(existing), ReplicaAge::kNew);
 }
 
-Task<> PartitionStateMachine::adopt_states(std::vector<TopicPartition> partitions, bool is_new) {
+Task<> PartitionStateMachine::adopt_states(std::vector<TopicPartition> partitions, ReplicaAge age) {
   co_await reload_states(partitions);
   for (const TopicPartition& tp : partitions) {
     ControllerContext::Partition* p = context_.partition(tp);
     if (!p || !p->leadership) continue;
-    batch_.add_leader_and_isr(adopt_state(tp), tp, is_new);
+    batch_.add_leader_and_isr(adopt_state(tp), tp, age);
   }
   batch_.flush();
   co_await elect_offline(std::move(partitions));
@@ -236,7 +235,7 @@ Task<> PartitionStateMachine::reload_states(std::vector<TopicPartition> partitio
       if (before && before->leader_epoch < p->leadership->leader_epoch) {
         std::vector<BrokerId> replicas = p->assignment.replicas;
         std::erase_if(replicas, [&](BrokerId id) { return !context_.live.contains(id); });
-        batch_.add_leader_and_isr(replicas, partitions[i], false);
+        batch_.add_leader_and_isr(replicas, partitions[i], ReplicaAge::kExisting);
       }
     } else {
       log_.error("The state znode of {} cannot be read ({}): {}. Correct {}", partitions[i].text(), state.error().what,
@@ -248,7 +247,8 @@ Task<> PartitionStateMachine::reload_states(std::vector<TopicPartition> partitio
 bool PartitionStateMachine::check_state_read(const ZkResult& read, const TopicPartition& tp) {
   if (!read_failed(read)) return true;
   unreadable_states_.insert(tp);
-  return zk_.check_read(read, {"reread-states", [this] { return recover_unreadable_states(); }, true});
+  return zk_.check_read(
+      read, {.key = "reread-states", .run = [this] { return recover_unreadable_states(); }, .needs_active = true});
 }
 
 // The controller has skipped these partitions since the failed read, so they may have missed an election or a broker
@@ -257,7 +257,7 @@ Task<> PartitionStateMachine::recover_unreadable_states() {
   const std::set<TopicPartition> unreadable = std::exchange(unreadable_states_, {});
   std::vector<TopicPartition> partitions(unreadable.begin(), unreadable.end());
   std::erase_if(partitions, [this](const TopicPartition& tp) { return context_.queued_for_deletion(tp.topic); });
-  co_await adopt_states(std::move(partitions), false);
+  co_await adopt_states(std::move(partitions), ReplicaAge::kExisting);
 }
 
 Task<std::vector<TopicPartition>> PartitionStateMachine::write_states(std::vector<StateChange> changes,
@@ -291,8 +291,8 @@ Task<std::vector<TopicPartition>> PartitionStateMachine::write_states(std::vecto
     p->state = p->leadership->leader == kNoLeader ? PartitionState::kOffline : PartitionState::kOnline;
     state_log_.debug("Changed partition {} to state {}", tp.text(), show(*p->leadership));
     results[tp] = ErrorCode::kNone;
-    // The replicas of a topic that is being deleted must not be started again. `false` is the request's is_new flag.
-    if (!context_.queued_for_deletion(tp.topic)) batch_.add_leader_and_isr(recipients, tp, false);
+    // The replicas of a topic that is being deleted must not be started again.
+    if (!context_.queued_for_deletion(tp.topic)) batch_.add_leader_and_isr(recipients, tp, ReplicaAge::kExisting);
   }
   co_return stale;
 }
@@ -318,16 +318,15 @@ Task<std::set<std::string>> PartitionStateMachine::read_unclean_topics(std::set<
   co_return out;
 }
 
-// Elects leaders, writes the new states, tells the brokers, and returns a code for each partition. `unclean` allows an
-// unclean election whatever the topic's configuration says. `reports` tell where the replicas' logs end, which decides
-// the election if all ISR members have failed or restarted.
+// Elects leaders, writes the new states, tells the brokers, and returns a code for each partition. `reports` tell where
+// the replicas' logs end, which decides the election if all ISR members have failed or restarted.
 Task<PartitionErrors> PartitionStateMachine::elect(std::vector<TopicPartition> partitions, ElectionKind kind,
-                                                   bool unclean, const LogReports* reports) {
+                                                   UncleanElection unclean, const LogReports* reports) {
   PartitionErrors results;
   ElectionRules rules;
   rules.kind = kind;
   rules.recovery_supported = config_.supports_recovery;
-  rules.unclean = unclean;
+  rules.unclean = unclean == UncleanElection::kAllowed;
   rules.reports = reports;
   rules.wait_ms = config_.leader_election_wait_ms;
 
@@ -340,7 +339,7 @@ Task<PartitionErrors> PartitionStateMachine::elect(std::vector<TopicPartition> p
     }
     // unclean.leader.election.enable is read only for the topics in which some partition has no ISR member that can be
     // elected directly.
-    if (kind == ElectionKind::kOffline && !unclean) {
+    if (kind == ElectionKind::kOffline && !rules.unclean) {
       rules.unclean_topics = co_await read_unclean_topics(topics_without_isr(context_, partitions));
     }
     StatePlan plan = plan_elections(context_, partitions, rules);
@@ -399,9 +398,9 @@ Task<> PartitionStateMachine::elect_offline(std::vector<TopicPartition> partitio
     return !offline || context_.queued_for_deletion(tp.topic) || context_.postponed_failures.contains(tp);
   });
 
-  // `false` leaves unclean elections to each topic's configuration. track_waits() repeats the election when a wait
-  // ends.
-  PartitionErrors results = co_await elect(std::move(partitions), ElectionKind::kOffline, false, &reports);
+  // track_waits() repeats the election when a wait ends.
+  PartitionErrors results =
+      co_await elect(std::move(partitions), ElectionKind::kOffline, UncleanElection::kIfConfigured, &reports);
   comparison_.track_waits(results, [this](std::vector<TopicPartition> due) { return elect_offline(std::move(due)); });
 
   co_await on_logs_compared_(elected_by_reports(context_, reports));
@@ -434,7 +433,8 @@ Task<> PartitionStateMachine::elect_requested(RequestedElection request, LogRepo
   } else {
     RequestedElections planned = plan_requested_elections(context_, request.partitions, request.all, request.unclean);
     const ElectionKind kind = request.unclean ? ElectionKind::kOffline : ElectionKind::kPreferred;
-    PartitionErrors results = co_await elect(std::move(planned.partitions), kind, request.unclean, &reports);
+    const UncleanElection unclean = request.unclean ? UncleanElection::kAllowed : UncleanElection::kIfConfigured;
+    PartitionErrors results = co_await elect(std::move(planned.partitions), kind, unclean, &reports);
     co_await on_logs_compared_(elected_by_reports(context_, reports));
 
     // The request keeps the results so far. Partitions that need log reports continue in a later event, and the

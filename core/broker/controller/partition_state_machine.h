@@ -16,6 +16,12 @@
 
 namespace kz::broker {
 
+// Whether an election may choose a leader outside the ISR.
+enum class UncleanElection : uint8_t {
+  kIfConfigured,  // only for an offline partition whose topic has unclean.leader.election.enable
+  kAllowed,       // whatever the topic's configuration says
+};
+
 class PartitionStateMachine {
  public:
   // Gets the partitions that have a leader after a comparison of logs, which may have expanded their ISRs.
@@ -52,7 +58,7 @@ class PartitionStateMachine {
   // Tries to find leaders for the candidates that are new or offline.
   Task<> trigger_online_state_change(std::vector<TopicPartition> candidates);
   // Does not ask for log reports. A partition that needs them has the result kNeedsLogReports.
-  Task<PartitionErrors> elect(std::vector<TopicPartition> partitions, ElectionKind kind, bool unclean,
+  Task<PartitionErrors> elect(std::vector<TopicPartition> partitions, ElectionKind kind, UncleanElection unclean,
                               const LogReports* reports = nullptr);
   struct RequestedElection {
     bool unclean = false;
@@ -69,7 +75,7 @@ class PartitionStateMachine {
 
  private:
   Task<> initialize_partitions(std::vector<TopicPartition> partitions);
-  Task<> adopt_states(std::vector<TopicPartition> partitions, bool is_new);
+  Task<> adopt_states(std::vector<TopicPartition> partitions, ReplicaAge age);
   bool check_state_read(const ZkResult& read, const TopicPartition& tp);
   Task<> recover_unreadable_states();
   Task<std::set<std::string>> read_unclean_topics(std::set<std::string> topics);

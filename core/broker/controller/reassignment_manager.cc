@@ -37,7 +37,7 @@ Task<> ReassignmentManager::alter(ReassignmentTargets targets, ReassignDone done
     std::vector<TopicPartition> partitions;
     for (const auto& [tp, assignment] : plan.next) partitions.push_back(tp);
     // This request supersedes /admin/reassign_partitions. Remove the entries, or the next controller would apply them.
-    co_await unlist(partitions, true);
+    co_await unlist(partitions, UnlistReason::kObsolete);
     ReassignmentErrors begun = co_await reassign(std::move(plan.next));
     results->merge(begun);
   }
@@ -82,16 +82,16 @@ Task<> ReassignmentManager::process_znode() {
               kafka::error_name(error.code), error.message);
     partitions.push_back(tp);
   }
-  co_await unlist(std::move(partitions), true);
+  co_await unlist(std::move(partitions), UnlistReason::kObsolete);
 }
 
-Task<> ReassignmentManager::unlist(std::vector<TopicPartition> partitions, bool replaced) {
+Task<> ReassignmentManager::unlist(std::vector<TopicPartition> partitions, UnlistReason reason) {
   for (int tries = 0; !partitions.empty(); ++tries) {
     if (tries > 0) co_await zk_.back_off(tries);
     const ZkResult node = co_await read_znode();
     const auto listed = node.ok() ? zkdata::decode_reassignment(node.data) : fail(Errc::kNotFound);
     if (!listed) co_return;
-    const ListedReplicas left = plan_unlisting(context_, *listed, partitions, replaced);
+    const ListedReplicas left = plan_unlisting(context_, *listed, partitions, reason);
     if (left.size() == listed->size()) co_return;
     ZkOp op = left.empty() ? ZkOp::remove(zkpath::kReassign, node.stat.version)
                            : ZkOp::set(zkpath::kReassign, zkdata::encode_reassignment(left), node.stat.version);
@@ -171,7 +171,7 @@ Task<> ReassignmentManager::replace_dropped_leaders() {
   // An offline election skips a partition in postponed_failures, which would then lose its leader below. The first
   // election does not, and it leaves the ISR as it is. The second is for those whose successor is not in the target.
   const std::vector<TopicPartition> led = mark_led_partitions_offline(context_, dropped);
-  co_await partitions_.elect(led, ElectionKind::kReassign, false);
+  co_await partitions_.elect(led, ElectionKind::kReassign, UncleanElection::kIfConfigured);
   co_await partitions_.trigger_online_state_change(led);
   co_await replicas_.set_offline(std::move(dropped));
 }
@@ -261,7 +261,7 @@ Task<> ReassignmentManager::renew_leader_epochs(std::vector<TopicPartition> part
     if (!p || code != ErrorCode::kNone) continue;
     for (const BrokerId id : p->assignment.adding) p->replicas.try_emplace(id, ReplicaState::kNew);
     // Only added replicas get is_new. The others must not create an empty log in place of one in an offline directory.
-    if (!context_.queued_for_deletion(tp.topic)) batch_.add_leader_and_isr(p->assignment.adding, tp, true);
+    if (!context_.queued_for_deletion(tp.topic)) batch_.add_leader_and_isr(p->assignment.adding, tp, ReplicaAge::kNew);
   }
   batch_.flush();
 }
@@ -295,7 +295,7 @@ Task<> ReassignmentManager::finish(std::vector<TopicPartition> partitions) {
 
   // Both the election and the renewal start a leader epoch, which sends the new assignment to the replicas.
   replicas_.set_online(arrived);
-  co_await partitions_.elect(std::move(leaderless), ElectionKind::kReassign, false);
+  co_await partitions_.elect(std::move(leaderless), ElectionKind::kReassign, UncleanElection::kIfConfigured);
   co_await renew_leader_epochs(std::move(led));
 
   // Only now are the old replicas stopped and deleted. If the election has failed, they may be the only ones in sync:
@@ -319,9 +319,7 @@ Task<> ReassignmentManager::finish(std::vector<TopicPartition> partitions) {
 
   // Write the assignment last: until now, the znode must record which replicas remain to be removed.
   co_await store_assignments(std::move(done));
-  // With `false`, an entry of /admin/reassign_partitions stays if it asks for other replicas than the partition now
-  // has.
-  co_await unlist(partitions, false);
+  co_await unlist(partitions, UnlistReason::kCompleted);
 
   batch_.add_update_metadata(context_.live_brokers(), partitions);
   batch_.flush();

@@ -32,7 +32,7 @@ class ReassignmentManager {
   // Starts the reassignments in /admin/reassign_partitions, and watches that znode.
   Task<> process_znode();
   // Removes entries from that znode; see plan_unlisting().
-  Task<> unlist(std::vector<TopicPartition> partitions, bool replaced);
+  Task<> unlist(std::vector<TopicPartition> partitions, UnlistReason reason);
   // Moves the leadership off the dropped_leaders() and stops them. Call during a failover.
   Task<> replace_dropped_leaders();
   // Continues ongoing reassignments after a failover or the start of a broker.

@@ -212,13 +212,13 @@ ReassignmentTargets plan_listed(const ControllerContext& context, const ListedRe
 }
 
 ListedReplicas plan_unlisting(const ControllerContext& context, ListedReplicas listed,
-                              const std::vector<TopicPartition>& partitions, bool replaced) {
+                              const std::vector<TopicPartition>& partitions, UnlistReason reason) {
   for (const TopicPartition& tp : partitions) {
     const auto entry = listed.find(tp);
     if (entry == listed.end()) continue;
     const ControllerContext::Partition* p = context.partition(tp);
     // An entry that differs from the completed assignment is a new request that has not been processed yet.
-    if (replaced || !p || p->assignment.replicas == entry->second) listed.erase(entry);
+    if (reason == UnlistReason::kObsolete || !p || p->assignment.replicas == entry->second) listed.erase(entry);
   }
   return listed;
 }

@@ -62,9 +62,14 @@ std::vector<StateChange> plan_new_epochs(const ControllerContext& context,
 
 // Returns the entries of /admin/reassign_partitions that have not been started yet.
 ReassignmentTargets plan_listed(const ControllerContext& context, const ListedReplicas& listed);
-// Returns the entries that stay in /admin/reassign_partitions after `partitions` have completed. replaced: a newer
-// request supersedes their entries, so remove them unconditionally.
+
+// Why a partition's entry is removed from /admin/reassign_partitions.
+enum class UnlistReason : uint8_t {
+  kCompleted,  // the entry stays if it asks for other replicas than the partition now has
+  kObsolete,   // the entry is removed unconditionally, for example because a newer request supersedes it
+};
+// Returns the entries that stay in /admin/reassign_partitions after those of `partitions` are removed.
 ListedReplicas plan_unlisting(const ControllerContext& context, ListedReplicas listed,
-                              const std::vector<TopicPartition>& partitions, bool replaced);
+                              const std::vector<TopicPartition>& partitions, UnlistReason reason);
 
 }  // namespace kz::broker

@@ -19,15 +19,15 @@ kafka::Uuid RequestBatch::id_to_send(const std::string& topic) const {
   return uses_topic_ids_ && known != context_.topics.end() ? known->second.id : kafka::Uuid{};
 }
 
-void RequestBatch::add_leader_and_isr(const std::vector<BrokerId>& brokers, const TopicPartition& tp, bool is_new) {
+void RequestBatch::add_leader_and_isr(const std::vector<BrokerId>& brokers, const TopicPartition& tp, ReplicaAge age) {
   const ControllerContext::Partition* p = context_.partition(tp);
   if (!p || !p->leadership) return;
-  add_leader_and_isr_only(brokers, tp, is_new);
+  add_leader_and_isr_only(brokers, tp, age);
   add_update_metadata(context_.live_brokers(), {tp});
 }
 
 void RequestBatch::add_leader_and_isr_only(const std::vector<BrokerId>& brokers, const TopicPartition& tp,
-                                           bool is_new) {
+                                           ReplicaAge age) {
   const ControllerContext::Partition* p = context_.partition(tp);
   if (!p || !p->leadership) return;
   const kafka::Uuid topic_id = id_to_send(tp.topic);
@@ -43,7 +43,7 @@ void RequestBatch::add_leader_and_isr_only(const std::vector<BrokerId>& brokers,
     out.isr = p->leadership->isr;
     out.partition_epoch = p->leadership->partition_epoch;
     out.replicas = p->assignment.replicas;
-    out.is_new = is_new || already_new;
+    out.is_new = age == ReplicaAge::kNew || already_new;
     out.adding = p->assignment.adding;
     out.removing = p->assignment.removing;
     out.recovering = p->leadership->recovering;

@@ -14,6 +14,12 @@
 
 namespace kz::broker {
 
+// The is_new flag of a partition in LeaderAndIsr.
+enum class ReplicaAge : uint8_t {
+  kExisting,
+  kNew,  // the broker may create the log even while one of its log directories is offline
+};
+
 class RequestBatch {
  public:
   // `context` must outlive the batch. `send` delivers a request to one live broker. Without `uses_topic_ids`, the
@@ -28,9 +34,9 @@ class RequestBatch {
         send_(std::move(send)) {}
 
   // Adds the partition's current state to LeaderAndIsr for `brokers`, and to UpdateMetadata for all live brokers.
-  void add_leader_and_isr(const std::vector<BrokerId>& brokers, const TopicPartition& tp, bool is_new);
+  void add_leader_and_isr(const std::vector<BrokerId>& brokers, const TopicPartition& tp, ReplicaAge age);
   // The same without UpdateMetadata, for a state that the brokers already have in their metadata.
-  void add_leader_and_isr_only(const std::vector<BrokerId>& brokers, const TopicPartition& tp, bool is_new);
+  void add_leader_and_isr_only(const std::vector<BrokerId>& brokers, const TopicPartition& tp, ReplicaAge age);
   void add_stop_replica(BrokerId broker, const TopicPartition& tp, bool delete_partition);
   // Adds recipients and partitions to UpdateMetadata. Every recipient gets all partitions in the batch.
   void add_update_metadata(const std::vector<BrokerId>& brokers, const std::vector<TopicPartition>& partitions);

@@ -195,7 +195,8 @@ Task<> TopicDeletionManager::complete_deletion(std::string topic) {
   co_await zk_.write(std::move(request));
 
   // Stale entries in /admin/reassign_partitions would block later reassignments.
-  if (context_.being_reassigned(topic)) co_await reassignments_.unlist(context_.partitions_of(topic), true);
+  if (context_.being_reassigned(topic))
+    co_await reassignments_.unlist(context_.partitions_of(topic), UnlistReason::kObsolete);
   context_.remove_topic(topic);
   log_.info("Deletion of topic {} successfully completed", topic);
   notify_deletion();

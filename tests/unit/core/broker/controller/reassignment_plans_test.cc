@@ -156,7 +156,8 @@ TEST_CASE("new and completed entries of /admin/reassign_partitions are detected"
 
   const ControllerContext done = context_with({{4, 5}, {}, {}}, {4, 5});
   const ListedReplicas listed{{kMoved, {4, 5}}, {other, {1}}};
-  CHECK(plan_unlisting(done, listed, {kMoved}, false) == ListedReplicas{{other, {1}}});
-  CHECK(plan_unlisting(done, {{kMoved, {3}}}, {kMoved}, false).size() == 1);  // a new entry, written meanwhile
-  CHECK(plan_unlisting(done, {{kMoved, {3}}}, {kMoved}, true).empty());
+  CHECK(plan_unlisting(done, listed, {kMoved}, UnlistReason::kCompleted) == ListedReplicas{{other, {1}}});
+  // This entry is a new one, written meanwhile.
+  CHECK(plan_unlisting(done, {{kMoved, {3}}}, {kMoved}, UnlistReason::kCompleted).size() == 1);
+  CHECK(plan_unlisting(done, {{kMoved, {3}}}, {kMoved}, UnlistReason::kObsolete).empty());
 }
