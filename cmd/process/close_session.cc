@@ -13,7 +13,9 @@ void close_session(const broker::ZkClientPort::Config& zookeeper, const net::Tls
   net::ConnectorOptions options;
   options.tls = tls;
   net::TcpConnector connector(reactor, std::move(options));
-  client::ZkClient client(broker::ZkClientPort::client_config(zookeeper, false), connector, reactor, rng);
+  using broker::ZkClientPort;
+  client::ZkClient client(ZkClientPort::client_config(zookeeper, ZkClientPort::LostRequests::kFail), connector, reactor,
+                          rng);
   reactor.post([&] { client.end_session(session.id, session.password, [&] { reactor.stop(); }); });
   // After the session timeout, the session has expired anyway.
   reactor.post([&] { reactor.after(ms(zookeeper.session_timeout_ms), [&] { reactor.stop(); }); });

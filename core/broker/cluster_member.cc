@@ -339,14 +339,15 @@ void ClusterMember::reencrypt_passwords() {
   ConfigAlteration own;
   own.resource_type = kafka::config_resource::kBroker;
   own.resource_name = std::to_string(broker_.id());
-  admin_.configs().alter_configs({std::move(own)}, false, [log = log_](const std::vector<ApiError>& results) {
-    if (results.front().ok()) {
-      log.info("Dynamic passwords are encrypted with password.encoder.secret; the old secret is no longer needed");
-    } else {
-      log.error("Failed to re-encrypt dynamic passwords: {} {}", kafka::error_name(results.front().code),
-                results.front().message);
-    }
-  });
+  admin_.configs().alter_configs(
+      {std::move(own)}, AlterMode::kApply, [log = log_](const std::vector<ApiError>& results) {
+        if (results.front().ok()) {
+          log.info("Dynamic passwords are encrypted with password.encoder.secret; the old secret is no longer needed");
+        } else {
+          log.error("Failed to re-encrypt dynamic passwords: {} {}", kafka::error_name(results.front().code),
+                    results.front().message);
+        }
+      });
 }
 
 // Source: KafkaZkClient.updateBrokerInfo. The controller watches the znode. If the session expires meanwhile, the next

@@ -155,8 +155,8 @@ ApiError znode_write_error(ZkCode code) {
           "ZooKeeper rejected a znode of this size: jute.maxbuffer of its servers allows 1 MB by default."};
 }
 
-void ConfigAdminManager::alter_configs(std::vector<ConfigAlteration> alterations, bool validate_only, AlterDone done) {
-  tasks_.spawn(run_alteration(std::move(alterations), validate_only), std::move(done));
+void ConfigAdminManager::alter_configs(std::vector<ConfigAlteration> alterations, AlterMode mode, AlterDone done) {
+  tasks_.spawn(run_alteration(std::move(alterations), mode == AlterMode::kValidateOnly), std::move(done));
 }
 
 Task<std::vector<ApiError>> ConfigAdminManager::run_alteration(std::vector<ConfigAlteration> alterations,
@@ -414,9 +414,9 @@ Task<ConfigAdminManager::StoredClients> ConfigAdminManager::load_client_configs(
 // ---- SCRAM credentials and client quotas ----
 // Source: AdminZkClient.changeConfigs, KafkaZkClient.setOrCreateEntityConfigs @ 3.4.0.
 
-void ConfigAdminManager::alter_client_configs(std::vector<ClientAlteration> alterations, bool validate_only,
+void ConfigAdminManager::alter_client_configs(std::vector<ClientAlteration> alterations, AlterMode mode,
                                               AlterDone done) {
-  tasks_.spawn(run_client_alteration(std::move(alterations), validate_only), std::move(done));
+  tasks_.spawn(run_client_alteration(std::move(alterations), mode == AlterMode::kValidateOnly), std::move(done));
 }
 
 Task<std::vector<ApiError>> ConfigAdminManager::run_client_alteration(std::vector<ClientAlteration> alterations,

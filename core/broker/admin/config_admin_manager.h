@@ -35,6 +35,9 @@ struct ConfigAlteration {
   std::vector<Entry> entries;
 };
 
+// Whether valid alterations are stored. A request selects this with its validate_only field.
+enum class AlterMode : uint8_t { kApply, kValidateOnly };
+
 class ConfigAdminManager {
  public:
   ConfigAdminManager(Broker& broker, ConfigChanges& changes, ZkPort& zk, Executor& executor, log::Logger logger)
@@ -42,7 +45,7 @@ class ConfigAdminManager {
 
   using AlterDone = std::move_only_function<void(std::vector<ApiError>)>;
   // Completes when this broker has applied the changes, so that a following DescribeConfigs returns them.
-  void alter_configs(std::vector<ConfigAlteration> alterations, bool validate_only, AlterDone done);
+  void alter_configs(std::vector<ConfigAlteration> alterations, AlterMode mode, AlterDone done);
 
   // A change to the quotas or credentials of one client entity.
   struct ClientAlteration {
@@ -51,7 +54,7 @@ class ConfigAdminManager {
     std::function<std::expected<ConfigMap, ApiError>(const ConfigMap& stored)> change;
   };
   // Changes the entities one at a time and notifies all brokers. Completes when this broker has applied the changes.
-  void alter_client_configs(std::vector<ClientAlteration> alterations, bool validate_only, AlterDone done);
+  void alter_client_configs(std::vector<ClientAlteration> alterations, AlterMode mode, AlterDone done);
 
   // Reads all user, client and IP entities from ZooKeeper.
   using StoredClients = Fallible<ClientConfigs>;

@@ -147,8 +147,9 @@ void alter_quotas(AdminManager& admin, const std::shared_ptr<QuotaAlteration>& a
     }
   }
 
+  const AlterMode mode = all->request.validate_only ? AlterMode::kValidateOnly : AlterMode::kApply;
   admin.configs().alter_client_configs(
-      std::move(alterations), all->request.validate_only,
+      std::move(alterations), mode,
       [all, set_result, result_indexes = std::move(result_indexes)](const std::vector<ApiError>& outcomes) {
         for (size_t i = 0; i < result_indexes.size(); ++i) set_result(result_indexes[i], outcomes[i]);
         all->context.respond(all->response);

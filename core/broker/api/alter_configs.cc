@@ -25,7 +25,8 @@ void alter_and_respond(AdminManager& admin, RequestContext& context, Request&& r
     }
     later->respond(response);
   };
-  admin.configs().alter_configs(std::move(alterations), request.validate_only, std::move(done));
+  const AlterMode mode = request.validate_only ? AlterMode::kValidateOnly : AlterMode::kApply;
+  admin.configs().alter_configs(std::move(alterations), mode, std::move(done));
 }
 
 }  // namespace

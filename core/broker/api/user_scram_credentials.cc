@@ -156,9 +156,9 @@ void handle(const Services& services, RequestContext& context, AlterScramRequest
   }
 
   auto later = std::make_shared<RequestContext>(context.respond_later());
-  // A user's credentials are keys of the znode /config/users/NAME. `false` is validate_only, which this request lacks.
+  // A user's credentials are keys of the znode /config/users/NAME.
   services.admin->configs().alter_client_configs(
-      std::move(alterations), false,
+      std::move(alterations), AlterMode::kApply,
       [later, result_of, result_indexes = std::move(result_indexes),
        response = std::move(response)](std::vector<ApiError> outcomes) mutable {
         for (size_t i = 0; i < result_indexes.size(); ++i) {

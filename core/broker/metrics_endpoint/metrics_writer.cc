@@ -228,10 +228,10 @@ void MetricsWriter::gauge(const MetricTags& tags, const jmx::Value& value) {
 }
 
 // A meter that counts nanoseconds per nanosecond gives a fraction of time.
-void MetricsWriter::meter(const MetricTags& tags, int64_t count, bool per_nanosecond) {
+void MetricsWriter::meter(const MetricTags& tags, int64_t count, RateUnit unit) {
   if (sink_ == nullptr) return line(tags.labels, count, families_[family_].name.ends_with("_total") ? "" : "_count");
   attribute(tags, "Count", count);
-  rates(tags, count, per_nanosecond ? 1e-9 : 1);
+  rates(tags, count, unit == RateUnit::kPerNanosecond ? 1e-9 : 1);
 }
 
 void MetricsWriter::rates(const MetricTags& tags, int64_t count, double factor) {
@@ -340,9 +340,9 @@ void MetricsWriter::add_broker() {
                                  MetricName{"kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent"}}) {
     add(name, "Fraction of time (0 to 1) that the request threads were idle.", f.process.network_idle);
   }
-  // Kafka reports this one as a meter of idle nanoseconds. With `true`, its rates are fractions of the time.
+  // Kafka reports this one as a meter of idle nanoseconds, so its rates are fractions of the time.
   add_once(only_mbean(MBeanType{"kafka.server", "KafkaRequestHandlerPool"}.meter("RequestHandlerAvgIdlePercent")), "",
-           [this] { meter({}, snapshot_.process.network_idle_total.count(), true); });
+           [this] { meter({}, snapshot_.process.network_idle_total.count(), RateUnit::kPerNanosecond); });
 
   if (f.process.disk_bytes) {
     add(kKafkaServerBeans.gauge("linux-disk-read-bytes"), "Bytes that the process has read from disk.",
@@ -403,7 +403,7 @@ void MetricsWriter::add_connections() {
 
   add_each(MBeanType{"kafka.network", "Acceptor"}.summary("AcceptorBlockedPercent"),
            "Nanoseconds for which a connection limit kept the listener from accepting.", listeners,
-           [this](const Listener& l) { meter(tag("listener", l.name), l.paused.count(), true); });
+           [this](const Listener& l) { meter(tag("listener", l.name), l.paused.count(), RateUnit::kPerNanosecond); });
 }
 
 void MetricsWriter::add_waits() {

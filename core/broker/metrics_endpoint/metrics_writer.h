@@ -63,12 +63,15 @@ class MetricsWriter {
     Offset offsets = 0, lag = 0;
   };
 
+  // The time unit of a meter's rates.
+  enum class RateUnit : uint8_t { kPerSecond, kPerNanosecond };
+
   template <class Number>
   void line(std::string_view labels, Number value, std::string_view suffix = {});
   // These write one series of the current family, in either form. Rates exist only as MBeans.
   void attribute(const MetricTags& tags, std::string_view name, const jmx::Value& value);
   void gauge(const MetricTags& tags, const jmx::Value& value);
-  void meter(const MetricTags& tags, int64_t count, bool per_nanosecond = false);
+  void meter(const MetricTags& tags, int64_t count, RateUnit unit = RateUnit::kPerSecond);
   void histogram(const MetricTags& tags, int64_t count, const LatencyHistogram& times);
   void rates(const MetricTags& tags, int64_t count, double factor);
   double recent_rate(const std::string& key, int64_t count);

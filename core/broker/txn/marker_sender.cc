@@ -79,7 +79,7 @@ void MarkerSender::route(Part part, Caller caller) {
     }
   }
 
-  if (!leaderless.empty()) retry({part.job, std::move(leaderless), part.tries}, true);
+  if (!leaderless.empty()) retry({part.job, std::move(leaderless), part.tries}, RetryReason::kNoLeader);
   if (!gone.empty()) {
     log_.info("Skipping the transaction markers for {} deleted partitions of producer {} (first: {})", gone.size(),
               part.job->producer.id, gone.front().text());
@@ -152,13 +152,13 @@ void MarkerSender::handle_response(const std::vector<Part>& parts, const kafka::
       log_.warn("The transaction marker of producer {} was rejected because a newer coordinator has written to {}",
                 part.job->producer.id, remaining.front().text());
     }
-    // `false` means that these markers had a leader, so they do not count in awaiting_leader().
-    if (!remaining.empty()) retry({part.job, std::move(remaining), part.tries}, false);
+    if (!remaining.empty()) retry({part.job, std::move(remaining), part.tries}, RetryReason::kNotWritten);
     if (!marked.empty()) part.job->marked(marked, at);
   }
 }
 
-void MarkerSender::retry(Part part, bool leaderless) {
+void MarkerSender::retry(Part part, RetryReason reason) {
+  const bool leaderless = reason == RetryReason::kNoLeader;
   if (leaderless) ++awaiting_leader_;
   executor_.post(lifetime_.guard([this, leaderless, part = std::move(part)]() mutable {
     constexpr ExponentialBackoff kBackoff{.initial = ms(10), .max = ms(1000)};

@@ -55,10 +55,14 @@ class MarkerSender {
     std::vector<Part> waiting;
     bool in_flight = false;
   };
+  enum class RetryReason : uint8_t {
+    kNoLeader,    // the markers count in awaiting_leader() until the retry
+    kNotWritten,  // the markers were sent to a leader, which has not confirmed them
+  };
   void route(Part part, Caller caller);
   void send_next(BrokerId broker);
   void handle_response(const std::vector<Part>& parts, const kafka::WriteTxnMarkersResponse& response, Caller at);
-  void retry(Part part, bool leaderless);
+  void retry(Part part, RetryReason reason);
   static kafka::WriteTxnMarkersRequest request_of(const std::vector<Part>& parts);
 
   const Host host_;

@@ -32,7 +32,7 @@ ZkClientPort::ZkClientPort(Config config, Connector& connector, Executor& execut
       executor_(executor),
       rng_(rng),
       log_("kafka.zookeeper.ZooKeeperClient", "ZooKeeperClient Kafka server"),
-      client_(client_config(config_, true), connector, executor, rng) {
+      client_(client_config(config_, LostRequests::kResend), connector, executor, rng) {
   client_.set_listener([this](client::ZkEvent event) { on_event(event); });
   // Each read sets its watch again, because ZooKeeper drops a watch silently if it fires while an ACL forbids reading.
   client_.set_default_watcher([this](const client::ZkWatchEvent& event) { fire(event); });
@@ -45,12 +45,12 @@ ZkClientPort::ZkClientPort(Config config, Connector& connector, Executor& execut
 
 ZkClientPort::~ZkClientPort() = default;
 
-client::ZkClientConfig ZkClientPort::client_config(const Config& config, bool retry) {
+client::ZkClientConfig ZkClientPort::client_config(const Config& config, LostRequests lost_requests) {
   client::ZkClientConfig out;
   out.connect = config.connect;
   out.session_timeout_ms = config.session_timeout_ms;
   out.connection_timeout_ms = config.connection_timeout_ms;
-  out.retry_lost = retry;
+  out.retry_lost = lost_requests == LostRequests::kResend;
   out.sasl = config.sasl;
   out.frame_max = config.frame_max;
   return out;
@@ -69,7 +69,7 @@ void ZkClientPort::start(std::move_only_function<void(Fallible<void>)> done) {
 
 void ZkClientPort::take_over(const SavedSession& old, std::function<void()> done) {
   log_.info("Closing session 0x{:x} of the process that ran here before", static_cast<uint64_t>(old.id));
-  predecessor_ = std::make_unique<ZkClient>(client_config(config_, false), connector_, executor_, rng_);
+  predecessor_ = std::make_unique<ZkClient>(client_config(config_, LostRequests::kFail), connector_, executor_, rng_);
   predecessor_->end_session(old.id, old.password, [this, done = std::move(done)] {
     // The client must not be destroyed inside its own callback.
     executor_.post(lifetime_.guard([this, done] {
@@ -153,8 +153,8 @@ void ZkClientPort::maybe_start_probe() {
 }
 
 void ZkClientPort::start_probe() {
-  // `false` turns off the resending of requests after a connection loss. One failed probe is simply given up.
-  probe_ = std::make_unique<ZkClient>(client_config(config_, false), connector_, executor_, rng_);
+  // One failed probe is simply given up.
+  probe_ = std::make_unique<ZkClient>(client_config(config_, LostRequests::kFail), connector_, executor_, rng_);
 
   // The probe has ended. If it found no /brokers/ids while the main session is still locked out, give that session up.
   const auto dismiss = [this](bool empty) {

@@ -37,8 +37,9 @@ class ZkClientPort final : public ZkPort {
     SessionId id = 0;
     std::string password;
   };
-  // retry: resend requests after a connection loss.
-  static client::ZkClientConfig client_config(const Config& config, bool retry);
+  // What a client does with the requests that are in flight when it loses the connection.
+  enum class LostRequests : uint8_t { kFail, kResend };
+  static client::ZkClientConfig client_config(const Config& config, LostRequests lost_requests);
   // Called for each new session. The caller saves it to disk, so that the next process can close it after a crash.
   using NewSession = std::function<void(const SavedSession&)>;
   // All references must outlive the port.

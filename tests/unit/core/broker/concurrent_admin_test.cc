@@ -30,7 +30,7 @@ TEST_CASE("concurrent changes of different configuration keys are both stored") 
   const auto change_both = [&](int8_t type, const std::string& name, const std::string& path, const ConfigMap& keys) {
     for (const auto& [key, value] : keys) {
       ConfigAlteration alteration{type, name, false, {{key, ConfigAlteration::Op::kSet, value}}};
-      n.member->admin().configs().alter_configs({alteration}, false,
+      n.member->admin().configs().alter_configs({alteration}, AlterMode::kApply,
                                                 [](const auto& results) { CHECK(results[0].ok()); });
     }
     n.data.reactor.run();
@@ -82,7 +82,7 @@ TEST_CASE("concurrent changes of one user's quotas and credentials are both stor
       stored.insert(entry);
       return stored;
     };
-    n.member->admin().configs().alter_client_configs({{"users/alice", add}}, false,
+    n.member->admin().configs().alter_client_configs({{"users/alice", add}}, AlterMode::kApply,
                                                      [](const auto& results) { CHECK(results[0].ok()); });
   }
   n.data.reactor.run();
@@ -92,7 +92,7 @@ TEST_CASE("concurrent changes of one user's quotas and credentials are both stor
 // Starts to replace the configuration of a user or client.
 void replace_client_config(Node& n, const std::string& entity, const ConfigMap& config) {
   const auto replace = [config](const ConfigMap&) -> std::expected<ConfigMap, ApiError> { return config; };
-  n.member->admin().configs().alter_client_configs({{entity, replace}}, false,
+  n.member->admin().configs().alter_client_configs({{entity, replace}}, AlterMode::kApply,
                                                    [](const auto& results) { CHECK(results[0].ok()); });
 }
 

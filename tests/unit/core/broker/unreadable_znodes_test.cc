@@ -93,7 +93,8 @@ TEST_CASE("unreadable: a user's znode does not affect other users, and is neithe
   const auto quotas = n.call<kafka::DescribeClientQuotasResponse>(kafka::DescribeClientQuotasRequest{});
   CHECK(quotas.error_code == ErrorCode::kUnknownServerError);
   ApiError outcome;
-  n.member->admin().configs().alter_client_configs({{"users/a", [](const ConfigMap& stored) { return stored; }}}, false,
+  n.member->admin().configs().alter_client_configs({{"users/a", [](const ConfigMap& stored) { return stored; }}},
+                                                   AlterMode::kApply,
                                                    [&](const std::vector<ApiError>& r) { outcome = r.at(0); });
   n.data.reactor.run();
   CHECK(outcome.message.contains("NOAUTH"));

@@ -23,7 +23,7 @@ TEST_CASE("ConfigAdminManager keeps both of two concurrent changes to a client")
       config[key] = "1";
       return config;
     };
-    configs.alter_client_configs({{"users/alice", add_key}}, false, [](const auto&) {});
+    configs.alter_client_configs({{"users/alice", add_key}}, AlterMode::kApply, [](const auto&) {});
   }
   executor.run();
   CHECK(zk.data("/config/users/alice") == zkdata::encode_config({{"a", "1"}, {"b", "1"}}));
