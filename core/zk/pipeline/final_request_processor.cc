@@ -339,7 +339,7 @@ KeeperCode FinalRequestProcessor::read(ServerCnxn& c, OpCode op, Reader& r, Effe
       AddWatchRequest q;
       // The mode is 0 for a persistent watch, and 1 for one that also covers all descendants.
       if (!jute::read(r, q, limits) || q.mode < 0 || q.mode > 1) break;
-      cnxns_.watches().add_persistent(q.path, c.id, q.mode == static_cast<int32_t>(AddWatchMode::kPersistentRecursive));
+      cnxns_.watches().add_persistent(q.path, c.id, static_cast<AddWatchMode>(q.mode));
       // Apache responds with an ErrorResponse record whose code is 0.
       e.put(int32_t{0});
       return KeeperCode::kOk;
@@ -540,9 +540,10 @@ void FinalRequestProcessor::set_watches(ServerCnxn& c, const SetWatches2& q, Eff
     }
   }
 
-  // Persistent watches are only set again, and missed changes are not reported. The last argument means recursive.
-  for (const std::string& path : q.persistent) cnxns_.watches().add_persistent(path, c.id, false);
-  for (const std::string& path : q.persistent_recursive) cnxns_.watches().add_persistent(path, c.id, true);
+  // Persistent watches are only set again, and missed changes are not reported.
+  for (const std::string& path : q.persistent) cnxns_.watches().add_persistent(path, c.id, AddWatchMode::kPersistent);
+  for (const std::string& path : q.persistent_recursive)
+    cnxns_.watches().add_persistent(path, c.id, AddWatchMode::kPersistentRecursive);
 }
 
 void FinalRequestProcessor::expect_response(ServerCnxn& c, OpCode op, Reader& r, Effects& out) {

@@ -410,7 +410,7 @@ void Pipeline::apply(Pending& pending, Now now, Effects& out) {
       cnxns_.stats().latency.add(latency_ms);
       c->stats.latency.add(latency_ms);
       metrics_.add(Percentile::kUpdateLatency, latency_ms);
-      finish_session(*c, true, now, out);
+      finish_session(*c, SessionValidity::kValid, now, out);
     }
     return;
   }
@@ -537,12 +537,11 @@ void Pipeline::connect(ServerCnxn& c, const Slice& frame, Now now, Effects& out)
   sessions_.set_owner(c.session, SessionTracker::kHere);
   cnxns_.bind_session(c, out);
   // A global session is valid only when its createSession transaction is committed; apply() then responds.
-  if (local) return finish_session(c, true, now, out);
+  if (local) return finish_session(c, SessionValidity::kValid, now, out);
   write(c.id, c.session, c.auth, kCreateSessionHeader, jute::encode(c.timeout_ms), now, out);
 }
 
-// Attaches a reconnecting client to its existing session. finish_session() sends the connect response; with `false`,
-// that response tells the client that its session has expired.
+// Attaches a reconnecting client to its existing session. finish_session() sends the connect response.
 void Pipeline::resume_session(ServerCnxn& c, const ConnectRequest& request, Now now, Effects& out) {
   // Without a quorum, the server cannot know whether a global session is still valid, so it sends no response.
   // Unlike Apache, it treats an unknown session the same way, instead of reporting it as expired.
@@ -558,7 +557,7 @@ void Pipeline::resume_session(ServerCnxn& c, const ConnectRequest& request, Now 
   if (!std::equal(given.begin(), given.end(), expected.begin(), expected.end())) {
     log_.warn("Incorrect password from /{}:{} for session 0x{:x}", c.stats.ip, c.stats.port,
               static_cast<uint64_t>(c.session));
-    return finish_session(c, false, now, out);
+    return finish_session(c, SessionValidity::kExpired, now, out);
   }
 
   // This closes the session's previous connection to this server, so it must follow the password check.
@@ -574,7 +573,7 @@ void Pipeline::resume_session(ServerCnxn& c, const ConnectRequest& request, Now 
     // the writes that still arrive through the previous server with SessionMoved.
     const bool valid = sessions_.touch(c.session, c.timeout_ms, now);
     if (valid) sessions_.set_owner(c.session, SessionTracker::kHere);
-    finish_session(c, valid, now, out);
+    finish_session(c, valid ? SessionValidity::kValid : SessionValidity::kExpired, now, out);
   }
 }
 
@@ -604,10 +603,11 @@ void Pipeline::on_revalidated(SessionId session, bool valid, Now now, Effects& o
   ServerCnxn* c = cnxns_.of_session(session);
   if (!c || c->state != ServerCnxn::State::kConnecting) return;
   if (valid) sessions_.track(session, c->timeout_ms, now);
-  finish_session(*c, valid, now, out);
+  finish_session(*c, valid ? SessionValidity::kValid : SessionValidity::kExpired, now, out);
 }
 
-void Pipeline::finish_session(ServerCnxn& c, bool valid, Now now, Effects& out) {
+void Pipeline::finish_session(ServerCnxn& c, SessionValidity validity, Now now, Effects& out) {
+  const bool valid = validity == SessionValidity::kValid;
   ConnectResponse response;
   const SessionPassword password = valid ? session_password(c.session) : SessionPassword{};
   response.password = Slice::copy_of(Bytes(password));

@@ -115,10 +115,12 @@ class Pipeline {
   void complete_request(ServerCnxn& c, Now now, Effects& out);
 
   // ---- sessions ----
+  // What the connect response tells the client about its session.
+  enum class SessionValidity : uint8_t { kExpired, kValid };
   void connect(ServerCnxn& c, const Slice& frame, Now now, Effects& out);
   void resume_session(ServerCnxn& c, const ConnectRequest& request, Now now, Effects& out);
   void await_earlier_writes(ServerCnxn& c, Effects& out);
-  void finish_session(ServerCnxn& c, bool valid, Now now, Effects& out);
+  void finish_session(ServerCnxn& c, SessionValidity validity, Now now, Effects& out);
   bool needs_global_session(OpCode op, const Slice& body) const;
   void upgrade_session(SessionId session, const Ids& ids, int32_t timeout_ms, Now now, Effects& out);
   void expire_sessions(Now now, Effects& out);

@@ -157,9 +157,9 @@ void WatchManager::for_each(const std::function<void(ConnId, const std::string& 
   }
 }
 
-void Watches::add_persistent(std::string_view path, ConnId conn, bool recursive) {
+void Watches::add_persistent(std::string_view path, ConnId conn, AddWatchMode mode) {
   // A recursive watch gets no child events, because it reports the children's creation and deletion instead.
-  if (recursive) return data.add(path, conn, WatchMode::kPersistentRecursive);
+  if (mode == AddWatchMode::kPersistentRecursive) return data.add(path, conn, WatchMode::kPersistentRecursive);
   data.add(path, conn, WatchMode::kPersistent);
   child.add(path, conn, WatchMode::kPersistent);
 }

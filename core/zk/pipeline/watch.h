@@ -16,6 +16,7 @@
 
 #include "core/base/ids.h"
 #include "core/zk/protocol/proto.h"
+#include "core/zk/protocol/zoo_defs.h"
 
 namespace kz::zk {
 
@@ -77,7 +78,7 @@ class Watches {
   WatchManager data;
   WatchManager child;
 
-  void add_persistent(std::string_view path, ConnId conn, bool recursive);
+  void add_persistent(std::string_view path, ConnId conn, AddWatchMode mode);
   bool contains(std::string_view path, WatcherType type, ConnId conn) const;
   bool remove(std::string_view path, WatcherType type, ConnId conn);
   void remove_all(ConnId conn);

@@ -28,7 +28,7 @@ TEST_CASE_FIXTURE(PipelineParts, "ServerCnxns releases the requests and watches 
   first.session = second.session = 7;
   cnxns.bind_session(first, out);
   cnxns.enqueue(first, {.write = true, .large_bytes = 100}, out);
-  cnxns.watches().add_persistent("/a", 1, false);
+  cnxns.watches().add_persistent("/a", 1, AddWatchMode::kPersistent);
   CHECK(cnxns.large_bytes() == 100);
 
   cnxns.bind_session(second, out);
@@ -78,7 +78,7 @@ TEST_CASE_FIXTURE(PipelineParts, "FinalRequestProcessor notifies only the watche
   const Id bob{"digest", "bob:x"};
   open(1);
   open(2).auth.push_back(bob);
-  for (const ConnId conn : {1, 2}) cnxns.watches().add_persistent("/a", conn, false);
+  for (const ConnId conn : {1, 2}) cnxns.watches().add_persistent("/a", conn, AddWatchMode::kPersistent);
 
   const CreateTxn create{"/a", std::nullopt, {{kPermRead, bob}}, false, 1};
   processor.apply({{7, 1, 1, 0, static_cast<int32_t>(OpCode::kCreate)}, create, {}}, out);

@@ -58,8 +58,8 @@ TEST_CASE("a deletion notifies each watcher once and then the parent's watchers"
 TEST_CASE("persistent watches fire repeatedly and recursive ones cover descendants without child events") {
   Watches w;
   Sink sink;
-  w.add_persistent("/p", 1, false);
-  w.add_persistent("/", 2, true);
+  w.add_persistent("/p", 1, AddWatchMode::kPersistent);
+  w.add_persistent("/", 2, AddWatchMode::kPersistentRecursive);
   for (int round = 0; round < 2; ++round) {
     w.created("/p", sink.fn());
     CHECK(sink.take() == Seen{"1:1:/p", "2:1:/p"});
@@ -91,8 +91,8 @@ TEST_CASE("watches can be removed by type or connection") {
   CHECK(w.remove("/a", WatcherType::kAny, 1));
   CHECK(w.empty());
 
-  w.add_persistent("/r", 1, true);
-  w.add_persistent("/q", 2, false);
+  w.add_persistent("/r", 1, AddWatchMode::kPersistentRecursive);
+  w.add_persistent("/q", 2, AddWatchMode::kPersistent);
   w.remove_all(1);
   w.created("/r/x", sink.fn());
   CHECK(sink.take().empty());
@@ -106,8 +106,8 @@ TEST_CASE("standard, persistent and recursive watches coexist on a path in any o
     Watches w;
     Sink sink;
     if (standard_first) w.data.add("/a", 1, WatchMode::kStandard);
-    w.add_persistent("/a", 1, true);
-    w.add_persistent("/a", 1, false);
+    w.add_persistent("/a", 1, AddWatchMode::kPersistentRecursive);
+    w.add_persistent("/a", 1, AddWatchMode::kPersistent);
     w.data.add("/a", 1, WatchMode::kStandard);
     w.child.add("/a", 1, WatchMode::kStandard);
     CHECK(w.data.watch_count() == 1);
@@ -130,8 +130,8 @@ TEST_CASE("each watcher type selects only its own watch") {
     Sink sink;
     w.data.add("/a", 1, WatchMode::kStandard);
     w.child.add("/a", 1, WatchMode::kStandard);
-    w.add_persistent("/a", 1, false);
-    w.add_persistent("/a", 1, true);
+    w.add_persistent("/a", 1, AddWatchMode::kPersistent);
+    w.add_persistent("/a", 1, AddWatchMode::kPersistentRecursive);
     CHECK(w.remove("/a", removed, 1));
     CHECK_FALSE(w.remove("/a", removed, 1));
     for (const WatcherType type : types) CHECK(w.contains("/a", type, 1) == (type != removed));
