@@ -1,6 +1,7 @@
 """Checks that a struct with several booleans is built with field names, so that two of them cannot be swapped.
 
 The check reads the text. It misses a list that has neither the name of its type nor two boolean literals.
+A second check rejects comments that explain a positional `true` or `false`.
 """
 
 import pathlib
@@ -10,6 +11,8 @@ import pytest
 
 REPO = pathlib.Path(__file__).resolve().parents[2]
 COMMENT_OR_LITERAL = re.compile(r"""//.*|R"(\w*)\((?s:.*?)\)\1"|"(?:\\.|[^"\\\n])*"|(?<![0-9a-f])'(?:\\.|[^'\\])'""")
+# A comment that quotes a literal which the next three lines pass, or an argument's name in a comment.
+EXPLAINED_BOOLEAN = re.compile(r"//.*`(true|false)`(?:.*\n){1,3}.*[({, ]\1[,)}]|/\*\w+=\*/ ?(?:true|false)\b")
 
 
 def blocks(text):
@@ -77,3 +80,27 @@ def test_structs_with_several_booleans_are_built_with_field_names():
 def test_positional_list_is_detected(code, count):
     header = "struct Vote {\n  int id;\n  bool yes;\n  bool late = false;\n};"
     assert len(list(positional_lists({"vote.h": header, "main.cc": code}))) == count
+
+
+def test_no_comment_in_the_servers_explains_a_positional_boolean():
+    found = [
+        f"{path.relative_to(REPO)}: {match[0]}"
+        for top in ("cmd/dev", "cmd/server", "core", "net", "storage")
+        for path in sorted((REPO / top).rglob("*"))
+        if path.suffix in (".h", ".cc")
+        for match in EXPLAINED_BOOLEAN.finditer(path.read_text())
+    ]
+    assert found == [], "use an enum or a named field"
+
+
+@pytest.mark.parametrize(
+    "code, count",
+    [
+        ("// `true` verifies the CRC.\nscan.next(true);", 1),
+        ("scan.next(/*check_crc=*/false);", 1),
+        ('// The value may be `true`.\nreturn equals(value, "true");', 0),
+        ("// The default is `false`.\nbool enabled = false;", 0),
+    ],
+)
+def test_explained_boolean_is_detected(code, count):
+    assert len(EXPLAINED_BOOLEAN.findall(code)) == count
