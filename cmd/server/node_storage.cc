@@ -105,9 +105,11 @@ Fallible<NodeDirectories> inspect_node_storage(storage::FileSystem& fs, const co
       if (dir != node.metadata_dir) continue;
       return failure(fmt::format("{} cannot be read", path), text.error());
     }
+
     KZ_TRY(const auto meta, read_node_directory(fs, dir));
     (meta ? out.formatted : out.unformatted).push_back(dir);
     if (!meta) continue;
+
     if (const BrokerId stored = meta->broker_id.value_or(-1); stored != node.id) {
       return failure(
           fmt::format("Stored node id {0} doesn't match the configured node id {1} in {2}. Set node.id={0}, or use an "
@@ -140,6 +142,7 @@ Fallible<void> check_node_storage(storage::FileSystem& fs, const config::KraftNo
 Fallible<bool> format_node_storage(const config::KraftNode& node, const NodeDirectories& found,
                                    const std::string& cluster_id, const std::vector<sasl::ScramUser>& users) {
   storage::FileSystem& fs = storage::posix_fs();
+
   // New metadata would assign other topic ids and reuse producer ids.
   const auto has_partitions = [&fs](const std::string& dir) {
     return std::ranges::any_of(entries_of(fs, dir), [](const std::string& name) {
@@ -149,6 +152,7 @@ Fallible<bool> format_node_storage(const config::KraftNode& node, const NodeDire
   if (!has_metadata_store(fs, node) && std::ranges::any_of(node.dirs, has_partitions)) {
     return failure(lost_metadata_message(node));
   }
+
   const auto cannot_format = [](const std::string& dir, const Error& error) {
     return failure(
         fmt::format("Cannot format {}: {}. Use a directory that this user can write to", dir, error_text(error)));
@@ -156,10 +160,12 @@ Fallible<bool> format_node_storage(const config::KraftNode& node, const NodeDire
   for (const std::string& dir : found.unformatted) {
     if (const Status made = fs.create_directories_durably(dir); !made) return cannot_format(dir, made.error());
   }
+
   bool created = false;
   if (std::ranges::count(found.unformatted, node.metadata_dir) > 0) {
     KZ_TRY(created, create_metadata_store(metadata_store_path(node), cluster_id, users));
   }
+
   const storage::MetaProperties meta{node.id, cluster_id, true};
   for (const std::string& dir : found.unformatted) {
     if (const Status wrote = storage::write_meta_properties(fs, {dir}, meta, wall_ms()); !wrote) {

@@ -80,6 +80,7 @@ Fallible<jmx::Rules> load_rules(const std::string& file, const jmx::Source& exam
   const auto agent_failure = [&](const std::string& why) {
     return failure(fmt::format("Cannot use the JMX exporter's rules in {}: {}", file, why));
   };
+
   if (const auto info = storage::posix_fs().stat(file); info && std::cmp_greater(info->size, jmx::kYamlBytesMax)) {
     return agent_failure(fmt::format("the file is larger than {} bytes", jmx::kYamlBytesMax));
   }
@@ -88,6 +89,7 @@ Fallible<jmx::Rules> load_rules(const std::string& file, const jmx::Source& exam
   if (!text) return agent_failure(error_text(text.error()) + ". Provide the file, or remove the -javaagent option");
   auto rules = jmx::parse_rules(*text);
   if (!rules) return agent_failure(rules.error().text());
+
   if (!rules->ignored_keys.empty()) {
     warnings.push_back(fmt::format("{}: these keys have no effect: {}", file, fmt::join(rules->ignored_keys, ", ")));
   }

@@ -38,6 +38,7 @@ void fill_lines(zk::ServerEnvironment& environment) {
   struct sysinfo memory{};
   ::sysinfo(&memory);
   const auto mib = [&](unsigned long units) { return std::to_string(units * memory.mem_unit >> 20) + "MB"; };
+
   environment.environment = {
       {"java.version", "none"},
       {"java.vendor", "kz " KZ_VERSION},
@@ -86,11 +87,13 @@ std::string process_metrics(storage::FileSystem& fs, int64_t started_ms) {
     return static_cast<double>(t.tv_sec) + static_cast<double>(t.tv_usec) / 1'000'000;
   };
   const ProcessMemory memory = read_process_memory(fs);
+
   std::string out;
   const auto metric = [&](const char* name, const char* help, const char* type, double value) {
     prometheus::head(out, name, type, help);
     out += fmt::format("{} {}\n", name, zk::java_double_text(value));
   };
+
   metric("process_cpu_seconds_total", "Total user and system CPU time spent in seconds.", "counter",
          seconds(usage.ru_utime) + seconds(usage.ru_stime));
   metric("process_start_time_seconds", "Start time of the process since unix epoch in seconds.", "gauge",

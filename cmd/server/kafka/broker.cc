@@ -278,6 +278,7 @@ Task<Fallible<void>> BrokerServer::Impl::load() {
       if (member_) member_->notify_log_dir_failure();
     });
   };
+
   memory_ = divide_memory(available_memory(fs_) / options_.brokers_in_process,
                           config::network_threads(wanted_network_threads(*configs_, cores()), cores()));
   if (const int64_t bytes = configs_->current()->queued_max_request_bytes; bytes > 0)
@@ -287,14 +288,17 @@ Task<Fallible<void>> BrokerServer::Impl::load() {
   broker_host.submit_to_workers = [this](std::move_only_function<void()> job) {
     return workers_->submit(std::move(job));
   };
+
   broker_ = std::make_unique<broker::Broker>(*configs_, storage_->logs(), id_, cluster_id_, std::move(broker_host));
   if (metrics_server_) broker_->enable_metrics();
+
   KZ_CO_TRY(auto access, peer_access(peer_login_));
   KZ_CO_TRY(auto control_access, peer_access(control_login_));
   control_request_pool_.emplace("control-request", 1);
   load_pools_.try_emplace("", "coordinator", 1, SIZE_MAX);
   for (const auto& directory : storage_->logs().directories())
     load_pools_.try_emplace(directory.path, "coordinator", 1, SIZE_MAX);
+
   control_.run_sync([&] {
     peers_ = std::make_unique<BrokerPeers>(*broker_, zookeeper_->port(), control_, rng_, seeds_(), std::move(access),
                                            std::move(control_access));
@@ -318,10 +322,13 @@ Task<Fallible<void>> BrokerServer::Impl::load() {
     };
     member_ = std::make_unique<broker::ClusterMember>(*broker_, zookeeper_->port(), control_, rng_, std::move(host));
   });
+
   peers_->start(*member_, config::fetcher_threads(cores()));
   for (net::Reactor* const reactor : peers_->reactors()) announce(*reactor);
+
   auto loading = zookeeper_->call<void>("configurations", [&](auto done) { member_->load_configs(std::move(done)); });
   KZ_CO_RETURN_IF_ERROR(co_await loading);
+
   if (memory_.producers > 0) storage_->limit_producers(memory_.producers);
   report_waiting("the logs to be loaded");
   Fallible<void> read = storage_->load(*configs_, cores(), memory_.frames);
@@ -331,6 +338,7 @@ Task<Fallible<void>> BrokerServer::Impl::load() {
 
 Fallible<void> BrokerServer::Impl::bind() {
   const config::KafkaConfig config = *configs_->current();  // includes dynamic changes
+
   // A dynamic change may double num.network.threads, so idle reactors are created in advance.
   const size_t reactors = config::network_threads(2 * int64_t{wanted_network_threads(*configs_, cores())}, cores());
   std::vector<net::Reactor*> pointers;
@@ -341,6 +349,7 @@ Fallible<void> BrokerServer::Impl::bind() {
     announce(*network_.back());
     pointers.push_back(network_.back().get());
   }
+
   host_lookups_.emplace(control_);
   apis_ =
       options_.hooks != nullptr ? options_.hooks->serve(services()) : std::make_unique<broker::KafkaApis>(services());
@@ -353,6 +362,7 @@ Fallible<void> BrokerServer::Impl::bind() {
                              sent.queued, sent.sending);
     });
   }
+
   listeners_.emplace(*socket_server_, *broker_, memory_, options_.properties.values, options_.add_ipv6_loopback);
   control_.run_sync([this] {
     config_listener_.emplace(DynamicConfigListener::Parts{control_, *broker_, *member_, *peers_, *storage_,
@@ -478,6 +488,7 @@ void BrokerServer::Impl::stop_service(bool clean) {
 
 void BrokerServer::Impl::release_resources() {
   if (std::exchange(released_, true)) return;
+
   // The network reactors stop before the objects that their connections use are destroyed. Objects of the control
   // reactor are destroyed on that reactor.
   socket_server_.reset();
@@ -485,6 +496,7 @@ void BrokerServer::Impl::release_resources() {
     reactor->stop();
     reactor->join();
   }
+
   if (zookeeper_) {
     control_.run_sync([this] {
       member_.reset();
@@ -495,11 +507,13 @@ void BrokerServer::Impl::release_resources() {
       zookeeper_.reset();
     });
   }
+
   control_request_pool_.reset();
   load_pools_.clear();
   workers_.reset();
   control_.stop();
   control_.join();
+
   apis_.reset();
   peers_.reset();
   broker_.reset();
@@ -537,6 +551,7 @@ BrokerDryRunResult BrokerServer::Impl::dry_run(const BrokerDryRun& input) {
     if (!step && !std::ranges::count(out.errors, step.error().text())) out.errors.push_back(step.error().text());
     return step.has_value();
   };
+
   if (input.running) options_.properties.values.erase("kz.metrics.port");
   const bool configured = passed(configure());
   if (!configs_) return out;
@@ -544,6 +559,7 @@ BrokerDryRunResult BrokerServer::Impl::dry_run(const BrokerDryRun& input) {
     configs_->set_dynamic(false, passwords->open(input.stored_default).config);
     configs_->set_dynamic(true, passwords->open(input.stored_own).config);
   }
+
   if (configured && passed(check_listeners())) {
     const auto config = configs_->current();
     for (const kafka::Endpoint& e : config->bind_endpoints) {
@@ -551,11 +567,13 @@ BrokerDryRunResult BrokerServer::Impl::dry_run(const BrokerDryRun& input) {
     }
     if (out.errors.empty() && passed(peer_access(peer_login_))) passed(peer_access(control_login_));
   }
+
   if (passed(open_storage())) {
     const std::string cluster = input.cluster_id == "" ? kNoClusterId : input.cluster_id.value_or("");
     if (passed(storage_->check_identity(cluster, id_)) && !input.running)
       passed(storage_->load(*configs_, cores(), memory_.frames));
   }
+
   out.configs = std::move(configs_);
   return out;
 }

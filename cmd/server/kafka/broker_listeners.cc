@@ -143,12 +143,14 @@ Fallible<LoadedListener> load_listener(const config::BrokerConfigs& configs, con
     if (!acceptor) return failure("listener " + endpoint.listener, acceptor.error());
     kerberos->acceptor = std::move(*acceptor);
   }
+
   const auto& issuer = out.clients.issuer;
   if (issuer) KZ_RETURN_IF_ERROR(cmd::check_oauth_url("sasl.oauthbearer.jwks.endpoint.url", issuer->keys_url));
   if (settings) out.files.paths = {settings->key_store.location, settings->trust_store.location};
   if (issuer) out.files.paths.push_back(file_of_url(issuer->keys_url).value_or(""));
   std::erase(out.files.paths, "");
   out.files.times = store_times(out.files.paths);
+
   if (settings) {
     auto context = net::TlsContext::make(*settings, net::TlsSide::kServer);
     if (!context) return failure("listener " + endpoint.listener, context.error());
@@ -161,6 +163,7 @@ Fallible<LoadedListener> load_listener(const config::BrokerConfigs& configs, con
                                  "The key store needs a valid certificate of an authority in the trust store"));
     }
   }
+
   if (const auto file = issuer ? file_of_url(issuer->keys_url) : std::nullopt) {
     const auto text = storage::posix_fs().read_file(*file);
     auto keys = text ? sasl::KeySet::parse(*text) : failure(error_text(text.error()));
@@ -312,22 +315,26 @@ void BrokerListeners::reconfigure(const config::KafkaConfig& config, const Loade
       loaded_.at(old.listener).files.load_failed = true;
       continue;
     }
+
     if (now && *now == old) {
       configure_security(old.listener, *renewed->second);
       socket_server_.set_tls(old.listener, renewed->second->tls);
       continue;
     }
+
     log_.info("Closing listener {} on {}:{}", old.listener, display_host(old.host), old.port);
     // Connections are kept only if the security protocol is unchanged. Otherwise unauthenticated clients could stay.
     socket_server_.unbind(old.listener, now != nullptr && now->security_protocol == old.security_protocol);
     std::erase(configured_, old);
     bound_.with([&](auto& bound) { std::erase_if(bound, [&](const auto& b) { return b.name == old.listener; }); });
   }
+
   for (const kafka::Endpoint& endpoint : config.bind_endpoints) {
     if (listener_in(configured_, endpoint.listener) || !loaded.contains(endpoint.listener)) continue;
     const auto& added = loaded.at(endpoint.listener);
     const auto bound = added ? bind(endpoint, config, *added) : std::unexpected(added.error());
     if (bound) continue;
+
     log_.error("{}", bound.error());
     const kafka::Endpoint* old = listener_in(before, endpoint.listener);
     if (old && !bind(*old, config, loaded_before.at(old->listener)))

@@ -155,6 +155,7 @@ broker::ClusterMember::Host BrokerPeers::host() {
     return std::make_unique<broker::RemoteChannel>(channel, node.id, address, *control_connector_, control_,
                                                    control_rng_);
   };
+
   out.on_roles = [this](std::vector<TopicPartition> partitions) {
     if (!log_dir_moves_) return;
     log_dir_moves_->resume_moves(partitions);
@@ -165,6 +166,7 @@ broker::ClusterMember::Host BrokerPeers::host() {
     if (!replication_) return;
     replication_->for_each([](auto& fetchers) { fetchers.metadata_changed(); });
   };
+
   out.send_controlled_shutdown = [this](int64_t epoch, broker::Controller::ShutdownDone done) {
     send_controlled_shutdown(epoch, std::move(done));
   };
@@ -185,6 +187,7 @@ void BrokerPeers::start(broker::ClusterMember& member, size_t fetcher_threads) {
   reactor_.forbid_blocking();
   reactor_.start_thread();
   running_ = true;
+
   reactor_.run_sync([&] {
     net::ConnectorOptions options = connector_options(access_);
     // Applied only if set explicitly, because Kafka's default would disable the kernel's autotuning.
@@ -196,25 +199,30 @@ void BrokerPeers::start(broker::ClusterMember& member, size_t fetcher_threads) {
     link_ = std::make_unique<broker::ControllerLink>(connections_config("AlterPartition", control_access_),
                                                      config.control_listener, broker_.replicas(), *to_controller_,
                                                      reactor_, rng_);
+
     client::ConnectionsConfig markers = connections_config("WriteTxnMarkers", access_);
     // The leader responds within request.timeout.ms, even if its followers do not replicate the marker.
     markers.request_timeout_ms = config.request_timeout_ms + 5000;
     marker_link_ = std::make_unique<broker::PeerLink>(std::move(markers), config.inter_broker_listener,
                                                       broker_.replicas(), *connector_, reactor_, rng_);
+
     client::ConnectionsConfig verification = connections_config("AddPartitionsToTxn", access_);
     verification.request_timeout_ms = std::min(config.request_timeout_ms, broker::TransactionVerifier::kTimeoutMaxMs);
     verification_link_ = std::make_unique<broker::PeerLink>(std::move(verification), config.inter_broker_listener,
                                                             broker_.replicas(), *connector_, reactor_, rng_);
+
     isr_changes_ = std::make_unique<broker::AlterPartitionManager>(
         broker_.replicas(), reactor_, ms(config.replica_lag_time_max_ms),
         [this](kafka::AlterPartitionRequest request, broker::AlterPartitionManager::ResponseHandler done_callback) {
           send_alter_partition(std::move(request), std::move(done_callback));
         });
+
     broker::ReplicationConfig replication = replication_config(broker_);
     replication.connections.login = access_.login;
     replication.shards = fetcher_threads;
     replication_ =
         std::make_unique<FetcherThreads>(std::move(replication), options, broker_.replicas(), reactor_, rng_());
+
     const broker::LogDirMovesConfig moves = moves_config(config);
     log_dir_moves_ = std::make_unique<broker::LogDirMoves>(
         moves, broker_.replicas(), reactor_, [this, threads = moves.threads](std::move_only_function<void()> job) {
@@ -345,6 +353,7 @@ void BrokerPeers::fetch_end_offsets(BrokerId leader, std::vector<TopicPartition>
     if (request.topics.empty() || request.topics.back().name != tp.topic) request.topics.push_back({tp.topic, {}});
     request.topics.back().partitions.push_back({tp.partition, -1, kafka::ListOffsetsRequest::kLatest, 1});
   }
+
   reactor_.post([this, leader, request = std::move(request), done = std::move(done)]() mutable {
     auto on_response = [done = std::move(done)](Result<kafka::ListOffsetsResponse> response, int16_t) mutable {
       std::map<TopicPartition, Offset> ends;
@@ -358,12 +367,14 @@ void BrokerPeers::fetch_end_offsets(BrokerId leader, std::vector<TopicPartition>
       }
       done(std::move(ends));
     };
+
     if (!connector_) return on_response(fail(Errc::kCancelled, "the broker is shutting down"), 0);
     if (!end_offsets_link_) {
       end_offsets_link_ = std::make_unique<broker::PeerLink>(connections_config("ListOffsets", access_),
                                                              broker_.config().inter_broker_listener, broker_.replicas(),
                                                              *connector_, reactor_, rng_);
     }
+
     client::SendOptions options;
     options.min_version = 1;
     options.max_version = kafka::kMaxVersion34<kafka::ListOffsetsRequest>;

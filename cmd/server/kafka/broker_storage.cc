@@ -103,12 +103,14 @@ class BrokerStorage::Impl {
   void start(Executor& executor) {
     executor_ = &executor;
     ages_.read(executor.now());
+
     using storage::Maintenance;
     const auto repeat = [this](Maintenance task, int64_t period_ms, std::optional<int64_t> first_ms = {}) {
       const bool by_age = task == Maintenance::kRetention || task == Maintenance::kProducerExpiry;
       schedule_periodic(first_ms.value_or(period_ms), period_ms,
                         [this, task, by_age](Now now) { logs_.schedule(task, by_age ? retention_time(now) : now); });
     };
+
     const int64_t first_ms = kFirstRetention / ms(1);
     const int64_t retention_ms = config_.log_retention_check_interval_ms;
     repeat(Maintenance::kRetention, retention_ms, first_ms);
@@ -118,6 +120,7 @@ class BrokerStorage::Impl {
     repeat(Maintenance::kRecoveryPoints, config_.log_flush_offset_checkpoint_interval_ms);
     repeat(Maintenance::kLogStarts, config_.log_flush_start_offset_checkpoint_interval_ms);
     repeat(Maintenance::kProducerExpiry, config_.producer_id_expiration_check_interval_ms);
+
     schedule_periodic(kDiskCheckMs, kDiskCheckMs, [this](Now now) {
       retention_time(now);  // detects clock jumps between retention checks
       logs_.watch_disks();
@@ -126,6 +129,7 @@ class BrokerStorage::Impl {
       logs_.schedule(Maintenance::kSetAside, now);
       logs_.schedule(Maintenance::kDiskSpace, now);
     });
+
     if (config_.log_cleaner_enable) schedule_cleaner();
   }
 

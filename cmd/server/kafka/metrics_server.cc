@@ -109,6 +109,7 @@ class MetricsServer::Impl {
       missing_ = missing;
     });
   }
+
   void attach(Parts parts) {
     IdleTime idle(parts.network, reactor_.clock());
     reactor_.run_sync([&] {
@@ -123,6 +124,7 @@ class MetricsServer::Impl {
     });
     export_mbeans();  // the rates start now, like the idle time
   }
+
   void detach() {
     reactor_.run_sync([this] {
       parts_.reset();
@@ -130,6 +132,7 @@ class MetricsServer::Impl {
       probe_ = {};
     });
   }
+
   uint16_t port() const { return port_; }
 
  private:

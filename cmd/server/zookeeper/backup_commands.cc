@@ -78,6 +78,7 @@ BackupCommands::Usage& BackupCommands::usage_of(const Call& call) {
 std::optional<BackupCommands::Rejection> BackupCommands::admit(const Call& call) {
   const zk::Database* database = server_.database();
   if (!database) return Rejection{503, kNotServingText};
+
   const net::HttpMessage& request = call.exchange->request;
   const zk::HttpCredentials client{request.header("authorization"), request.peer_ip, request.header("x-forwarded-for"),
                                    request.peer_subject};
@@ -85,6 +86,7 @@ std::optional<BackupCommands::Rejection> BackupCommands::admit(const Call& call)
   const zk::KeeperCode code = auth_.authorize_admin(client, database->tree.acl_of(*database->tree.find("/")));
   if (code == zk::KeeperCode::kAuthFailed) return Rejection{401, "Not authenticated"};
   if (code != zk::KeeperCode::kOk) return Rejection{403, "Not authorized"};
+
   if (!(call.restores() ? config_.admin_restore_enabled : config_.admin_snapshot_enabled)) {
     return Rejection{503, fmt::format("The command is disabled (admin.{}.enabled)", call.name())};
   }
@@ -96,6 +98,7 @@ std::optional<BackupCommands::Rejection> BackupCommands::admit(const Call& call)
       return Rejection{413, upload_limit_text("The snapshot", upload_limits_.bytes_max)};
     }
   }
+
   const Usage& usage = usage_of(call);
   const bool too_soon =
       usage.last_started && call.started - *usage.last_started < ms(config_.admin_rate_limit_interval_ms);
@@ -219,6 +222,7 @@ void BackupCommands::restore(const CallPtr& call) {
 void BackupCommands::stage(const CallPtr& call) {
   const zk::Database* current = server_.database();
   if (!current) return abandon(*call, {503, kNotServingText});
+
   // The membership in the snapshot may be that of another ensemble, so this server's is kept.
   const zk::Node* members = current->tree.find(zk::kConfigNode);
   auto job = [upload = std::move(call->upload), options = tree_options(config_), &dir = server_.data_dir,
@@ -233,15 +237,18 @@ void BackupCommands::stage(const CallPtr& call) {
       return std::unexpected(Rejection{
           400, fmt::format("The snapshot is invalid: {} ({})", loaded.error().what, error_text(loaded.error()))});
     }
+
     zk::Database& database = **loaded;
     if (as_text(database.tree.find(zk::kConfigNode)->data()) != members_text) {
       database.tree.set_config(members_text, members_stat.mzxid, members_stat.mtime);
     }
+
     auto file = storage::zk::SnapshotFile::stage(dir.fs(), dir.snapshot_dir(), database.tree, database.sessions,
                                                  dir.options().compression);
     if (!file) return std::unexpected(Rejection{500, "Cannot write the snapshot: " + error_text(file.error())});
     return StagedRestore{std::move(*loaded), std::move(*file)};
   };
+
   on_worker(std::move(job), [this, call](std::expected<StagedRestore, Rejection> staged) {
     if (!staged) return abandon(*call, staged.error());
     install(call, *staged);

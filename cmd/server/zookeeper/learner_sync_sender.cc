@@ -139,6 +139,7 @@ void LearnerSyncSender::read_more(Stream& stream) {
       if (!log->reader) {
         KZ_TRY(log->reader, storage::zk::TxnLogReader::open(fs_, log_dir_, log->last + 1));
       }
+
       while (out.size() < kReadBytes) {
         KZ_TRY(auto txn, log->reader->next());
         // All transactions up to `before` were durable when the stream started, so the log must not end here.
@@ -154,9 +155,11 @@ void LearnerSyncSender::read_more(Stream& stream) {
       }
       return {};
     };
+
     Status status = read();
     return {std::move(status), out.to_slice(), last};
   };
+
   auto done = lifetime_.guard([this, link = stream.link, generation = stream.generation](const Piece& piece) {
     const auto it = streams_.find(link);
     if (it == streams_.end() || it->second->generation != generation) return;
@@ -167,12 +170,14 @@ void LearnerSyncSender::read_more(Stream& stream) {
       streams_.erase(it);
       return events_.on_unreadable(link);
     }
+
     Chain chain(piece.bytes);
     if (piece.last) return finish(s, std::move(chain));
     s.port.send(link, std::move(chain));
     s.queued = s.port.bytes_to_send(link);
     run_time_slice(link);
   });
+
   KZ_ASSERT(disk().run(std::move(job), reactor_, std::move(done)));
 }
 

@@ -42,6 +42,7 @@ std::expected<void, StartFailure> Monitoring::open(net::Reactor& reactor, Source
   source_ = std::move(source);
   listings_ = std::make_unique<ListingQueue>(reactor);
   started_wall_ms_ = reactor.now().wall_ms;
+
   const std::string& provider = config_.metrics_provider;
   const auto no_provider = [&](const std::string& why, const char* hint = "") {
     return std::unexpected(StartFailure{fmt::format("Cannot boot MetricsProvider {}: {}", provider, why), 1, hint});
@@ -51,6 +52,7 @@ std::expected<void, StartFailure> Monitoring::open(net::Reactor& reactor, Source
         "supported providers are DefaultMetricsProvider and NullMetricsProvider (org.apache.zookeeper.metrics.impl) "
         "and org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider");
   }
+
   if (zk::provider_of(config_) == zk::Provider::kPrometheus) {
     metrics_server_ = std::make_unique<net::HttpServer>(
         reactor, kMetricsIdle, [this](const net::HttpRequest& request) { return metrics_page(request); });
@@ -64,10 +66,12 @@ std::expected<void, StartFailure> Monitoring::open(net::Reactor& reactor, Source
     metrics_logger_.info("Starting /metrics HTTP endpoint at host: {}, port: {}, exportJvmInfo: {}",
                          config_.metrics_http_host, *port, config_.metrics_export_process);
   }
+
   if (!config_.admin_enabled) return {};
   backup_ = std::make_unique<BackupCommands>(reactor, config_, metrics_, std::move(backup));
   const auto opened = open_admin(reactor);
   if (opened) return {};
+
   admin_.reset();
   if (!admin_is_fatal) {
     admin_logger_.warn("{}; continuing without the admin server (admin.serverPort, admin.enableServer)",
@@ -84,6 +88,7 @@ Fallible<void> Monitoring::open_admin(net::Reactor& reactor) {
     return failure(fmt::format("Problem starting AdminServer on address {}, port {} and command URL {}: {}",
                                config_.admin_address, config_.admin_port, config_.admin_command_url, why));
   };
+
   net::TlsConfig tls{nullptr, !config_.admin_force_https};
   if (config_.admin_port_unification || config_.admin_force_https) {
     // Uses the quorum key store. A client is identified by its certificate's subject, not by its host name.
@@ -100,6 +105,7 @@ Fallible<void> Monitoring::open_admin(net::Reactor& reactor) {
     if (!context) return problem(context.error().text());
     tls.context = std::move(*context);
   }
+
   admin_ = std::make_unique<net::HttpServer>(
       reactor, ms(config_.admin_idle_timeout_ms),
       [this](const net::HttpRequest& request) { return admin_page(request); },

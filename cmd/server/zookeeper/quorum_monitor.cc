@@ -120,6 +120,7 @@ void QuorumMonitor::received_by_learner(const zab::QuorumPacket& packet, Now now
     case PacketType::kSnap:
       sync_mode_ = packet.type == PacketType::kDiff ? "diff" : packet.type == PacketType::kSnap ? "snap" : "trunc";
       return set_phase("synchronization");
+
     case PacketType::kProposal: {
       const int64_t time_ms = txn_time_ms(packet.data);
       received_.push_back({packet.zxid, time_ms});
@@ -129,6 +130,7 @@ void QuorumMonitor::received_by_learner(const zab::QuorumPacket& packet, Now now
       if (now.wall_ms >= time_ms) metrics_.add(zk::Percentile::kProposalLatency, now.wall_ms - time_ms);
       return;
     }
+
     case PacketType::kCommit:
     case PacketType::kCommitAndActivate: {
       int64_t time_ms = now.wall_ms;
@@ -140,6 +142,7 @@ void QuorumMonitor::received_by_learner(const zab::QuorumPacket& packet, Now now
       if (now.wall_ms >= time_ms) metrics_.add(zk::Percentile::kCommitPropagationLatency, now.wall_ms - time_ms);
       return;
     }
+
     case PacketType::kInform: {
       if (info_.phase != "broadcast") return;
       const int64_t time_ms = txn_time_ms(packet.data);
@@ -147,6 +150,7 @@ void QuorumMonitor::received_by_learner(const zab::QuorumPacket& packet, Now now
       if (now.wall_ms >= time_ms) metrics_.add(zk::Percentile::kCommitPropagationLatency, now.wall_ms - time_ms);
       return;
     }
+
     default:
       return;
   }
@@ -157,6 +161,7 @@ void QuorumMonitor::sent(zab::LinkId link, const zab::QuorumPacket& packet, Now 
   if (it == links_.end()) return;
   Link& l = it->second;
   ++l.sent;
+
   if (!info_.leading && !l.observer) {
     if (packet.type != PacketType::kAck || zab::counter_of(packet.zxid) == 0) return;
     // The COMMIT can arrive before this ACK is sent, if other servers already form a quorum.
@@ -166,9 +171,11 @@ void QuorumMonitor::sent(zab::LinkId link, const zab::QuorumPacket& packet, Now 
     }
     return;
   }
+
   l.last_zxid = std::max(l.last_zxid, packet.zxid);
   metrics_.add(zk::BasicSet::kLearnerHandlerQpSize, std::to_string(l.sid), l.queued);
   if (l.queued++ == 0) l.queued_since = now.mono;
+
   // A synchronization is in flight from SNAP, DIFF or TRUNC until UPTODATE.
   const auto count = [&](Syncing kind) {
     return std::count_if(links_.begin(), links_.end(), [&](const auto& one) { return one.second.syncing == kind; });
@@ -231,6 +238,7 @@ const zk::EnsembleInfo& QuorumMonitor::info(const zk::QuorumConfig& quorum, cons
   info_.peer_state = role_name(state_);
   if (info_.phase != "election") info_.peer_state += " - " + info_.phase;
   if (!sync_mode_.empty()) info_.peer_state += " - " + sync_mode_;
+
   info_.quorum_size = static_cast<int64_t>(quorum.voters().size());
   info_.leader_ip.clear();
   if (const auto it = quorum.servers.find(info_.leader_id); it != quorum.servers.end()) {
@@ -238,6 +246,7 @@ const zk::EnsembleInfo& QuorumMonitor::info(const zk::QuorumConfig& quorum, cons
       append_separated(info_.leader_ip, "|", address.quorum.host);
     }
   }
+
   info_.observers.clear();
   info_.serves_observers = leader || master;
   info_.synced_observers = static_cast<int64_t>(leader ? leader->synced_observers() : master ? master->synced() : 0);
@@ -247,6 +256,7 @@ const zk::EnsembleInfo& QuorumMonitor::info(const zk::QuorumConfig& quorum, cons
     info_.pending_syncs = static_cast<int64_t>(leader->pending_syncs());
     info_.leader_uptime_ms = elapsed_ms(role_since_, now);
   }
+
   info_.synced_non_voting_followers = 0;
   for (const auto& [id, link] : links_) {
     if (link.sid < 0) continue;

@@ -34,6 +34,7 @@ Fallible<net::QuorumSasl> quorum_sasl(const zk::ZooConfig& config,
   sasl.user = config.quorum_sasl_user;
   sasl.password = config.quorum_sasl_password;
   sasl.nonce = [] { return zk::sasl_nonce(random_bytes(24)); };
+
   const auto unusable = [&](const std::string& section, const std::string& why) {
     return failure(fmt::format("{}: section {}: {}", config.jaas_file, section, why));
   };
@@ -54,6 +55,7 @@ Fallible<net::QuorumSasl> quorum_sasl(const zk::ZooConfig& config,
       return hosts;
     };
   }
+
   if (const auto& learner = config.quorum_kerberos_learner; learner && sasl.as_learner) {
     if (const auto usable = net::check_kerberos_client(learner->login); !usable)
       return unusable(config.quorum_sasl_learner_section, usable.error().text());

@@ -18,9 +18,11 @@ std::expected<zab::QuorumPeer::Durable, StartFailure> QuorumStorage::recover() {
   }
   db_.open_log(recovery, [this](Zxid zxid) { on_logged(zxid); });
   log_base_ = std::max<Zxid>(recovery.snapshot_zxid, 0);
+
   const int64_t epoch = recovery.last_zxid < 0 ? 0 : zab::epoch_of(recovery.last_zxid);
   KZ_TRY(int64_t current, read_or_create_epoch(storage::zk::kCurrentEpoch, epoch));
   KZ_TRY(const int64_t accepted, read_or_create_epoch(storage::zk::kAcceptedEpoch, epoch));
+
   // The server stopped after logging transactions of a new epoch but before writing currentEpoch. Having one of them
   // implies that it has the epoch's complete history.
   if (epoch > current && epoch <= accepted) {
@@ -31,6 +33,7 @@ std::expected<zab::QuorumPeer::Durable, StartFailure> QuorumStorage::recover() {
     }
     current = epoch;
   }
+
   if (epoch > current) {
     return failure(
         fmt::format("The current epoch, {:x}, is older than the last zxid, {}", current, recovery.last_zxid));
@@ -39,9 +42,11 @@ std::expected<zab::QuorumPeer::Durable, StartFailure> QuorumStorage::recover() {
     return failure(fmt::format("The accepted epoch, {:x} is less than the current epoch, {:x}", accepted, current));
   }
   if (accepted > UINT32_MAX) return failure(fmt::format("The accepted epoch, {:x}, does not fit in a zxid", accepted));
+
   context_.logger.info("Snapshot loaded, {} transactions replayed, last zxid 0x{:x}, {} znodes, epochs {}/{}",
                        recovery.txns, static_cast<uint64_t>(recovery.last_zxid), db_.state().tree.node_count(),
                        accepted, current);
+
   Zxid last_zxid = recovery.last_zxid;
   if (recovery.missing_after) {
     // With a gap in its log, this server could win an election and make the ensemble lose data (ZOOKEEPER-4882).
@@ -51,6 +56,7 @@ std::expected<zab::QuorumPeer::Durable, StartFailure> QuorumStorage::recover() {
         static_cast<uint64_t>(*recovery.missing_after), context_.config.data_dir);
     last_zxid = -1;
   }
+
   appended_ = durable_ = last_zxid;
   return zab::QuorumPeer::Durable{accepted, current, last_zxid};
 }
@@ -196,15 +202,18 @@ QuorumStorage::Truncation QuorumStorage::truncate(Zxid zxid) {
     out.failure = fmt::format("{} cannot be listed: {}", dir, error_text(snapshots.error()));
     return out;
   }
+
   if (snapshots->empty() || snapshots->front().zxid > zxid) return out;
   const bool at_snapshot = std::ranges::any_of(*snapshots, [zxid](const auto& s) { return s.zxid == zxid; });
   const auto logged = storage::zk::last_logged(context_.fs, db_.data_dir().log_dir(), zxid);
   if (!at_snapshot && zab::counter_of(zxid) != 0 && (!logged || *logged != zxid)) return out;
+
   if (const Status truncated = remove_after(zxid); !truncated) {
     out.failure =
         fmt::format("the log in {} cannot be truncated: {}", db_.data_dir().log_dir(), error_text(truncated.error()));
     return out;
   }
+
   auto database = std::make_unique<zk::Database>(tree_options(context_.config));
   const auto recovery = db_.data_dir().recover(*database);
   if (!recovery || recovery->last_zxid > zxid) {
@@ -212,6 +221,7 @@ QuorumStorage::Truncation QuorumStorage::truncate(Zxid zxid) {
         recovery ? fmt::format("the log in {} was not truncated", db_.data_dir().log_dir()) : recovery.error().message;
     return out;
   }
+
   out.database = std::move(database);
   out.base = recovery->snapshot_zxid;
   return out;

@@ -69,6 +69,7 @@ zab::PeerOptions peer_options(const ServerContext& context, const zk::DataTree& 
     const auto seen = zk::parse_quorum_config(as_text(node->data()));
     peer.election.known_config_version = seen ? seen->version : 0;
   }
+
   peer.tick = ms(config.tick_time_ms);
   peer.init_limit = config.init_limit;
   peer.sync_limit = config.sync_limit;
@@ -77,6 +78,7 @@ zab::PeerOptions peer_options(const ServerContext& context, const zk::DataTree& 
   peer.leader.force_snapshot_sync = config.force_snapshot_sync;
   peer.leader.sync_limits = {config.snapshot_syncs_max, config.diff_syncs_max};
   peer.leader.epoch_wait_max = ms(config.epoch_wait_max_ms);
+
   if (!config.oracle_path.empty()) {
     context.logger.info("Oracle is set to {}", config.oracle_path);
     peer.leader.oracle = peer.election.oracle = [&context] {
@@ -85,6 +87,7 @@ zab::PeerOptions peer_options(const ServerContext& context, const zk::DataTree& 
       return file && (*file)->pread(std::span(&first_byte, 1), 0).value_or(0) == 1 && first_byte == std::byte{'1'};
     };
   }
+
   peer.observer_master = config.observer_master_port != 0;
   peer.leader.initial_counter = zab::counter_of(config.initial_zxid.value_or(0));
   peer.leader.log_sync = config.snapshot_size_factor >= 0;

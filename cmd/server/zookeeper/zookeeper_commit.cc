@@ -156,10 +156,12 @@ void GroupCommit::finished(const WriteResult& outcome, size_t roll_at, Zxid last
     }));
     return;
   }
+
   writing_.clear();
   written_ = 0;
   count(outcome);
   last_flush_ = reactor_.now().mono;
+
   // Cap each sample, so that one slow sync does not move the following batches to the sync thread. A disk that stays
   // slow still raises the average within a few syncs.
   recent_ += (std::min<Duration>(outcome.took, 2 * kSlowSync) - recent_) / 16;
@@ -170,6 +172,7 @@ void GroupCommit::finished(const WriteResult& outcome, size_t roll_at, Zxid last
         "File size is {} bytes. See the ZooKeeper troubleshooting guide",
         outcome.took.count() / 1'000'000, data_dir_.log().file_bytes());
   }
+
   if (stopped_) return;
   if (!outcome.status) {
     stopped_ = true;

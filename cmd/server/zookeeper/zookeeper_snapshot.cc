@@ -116,9 +116,11 @@ void Snapshots::run_time_slice() {
   Running& r = *running_;
   r.slice_scheduled = false;
   if (!r.status || r.complete) return;
+
   const int64_t until = steady_ns() + kTimeSlice.count();
   while (!r.complete && (r.in_one_step || (r.piece.size() < kPieceBytes && steady_ns() < until)))
     r.complete = !r.writer.step(r.piece, kSnapshotStepBytes);
+
   if (r.complete || r.piece.size() >= kPieceBytes) {
     ++r.pieces_in_flight;
     auto job = [this, file = r.file, zxid = r.zxid, bytes = std::move(r.piece), first = !std::exchange(r.begun, true),
@@ -132,12 +134,14 @@ void Snapshots::run_time_slice() {
       KZ_RETURN_IF_ERROR((*file)->append(bytes.bytes()));
       return last ? (*file)->finish() : Status{};
     };
+
     auto done = lifetime_.guard([this, last = r.complete, generation = generation_](const Status& status) {
       if (running_ && generation == generation_) written(status, last);
     });
     r.piece = {};
     KZ_ASSERT(disk_thread_->run(std::move(job), reactor_, std::move(done)));
   }
+
   if (r.complete || r.pieces_in_flight >= kPiecesInFlightMax) return;
   // Pause after each time slice, so that the reactor can serve clients.
   r.slice_scheduled = true;
