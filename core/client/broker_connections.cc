@@ -157,6 +157,7 @@ void BrokerConnections::send_raw(BrokerId id, int16_t api_key, VersionRange clie
   if (closed_) return;
   Node* n = find(id);
   if (n == nullptr) return fail_later(std::move(done), Error{Errc::kNotFound, "no node to send to", id});
+
   Request request;
   request.api_key = api_key;
   request.client_range = {std::max(client_range.min, options.min_version),
@@ -166,6 +167,7 @@ void BrokerConnections::send_raw(BrokerId id, int16_t api_key, VersionRange clie
   request.done = std::move(done);
   request.deadline = std::max(now(), n->throttled_until) +
                      ms(options.timeout_ms > 0 ? options.timeout_ms : config_.request_timeout_ms);
+
   if (options.login) {
     if (n->state != State::kLoggingIn) {
       return fail_later(std::move(request.done),
@@ -305,6 +307,7 @@ void BrokerConnections::on_versions(Node& n, const Slice& frame) {
     return drop(n, Error{Errc::kMalformed, "invalid ApiVersions response", 0}, std::string(frame.text().substr(0, 64)));
   }
   n.traffic.count_response(frame.size(), now() - n.negotiated_since);
+
   // A broker that does not support the requested version responds in version 0 (KIP-511).
   Reader peek(frame.sub(reader.position()));
   const bool too_new = static_cast<kafka::ErrorCode>(peek.i16()) == kafka::ErrorCode::kUnsupportedVersion;
@@ -319,11 +322,13 @@ void BrokerConnections::on_versions(Node& n, const Slice& frame) {
     n.api_versions_version = std::clamp<int16_t>(next, 0, static_cast<int16_t>(n.api_versions_version - 1));
     return negotiate(n);
   }
+
   if (!response || response->error_code != kafka::ErrorCode::kNone) {
     log_.warn("Received error {} from node {} when making an ApiVersionsRequest with correlation id {}. Disconnecting.",
               response ? kafka::error_name(response->error_code) : "MALFORMED", n.id, n.negotiation_id);
     return drop(n, Error{Errc::kMalformed, "ApiVersions failed", 0});
   }
+
   n.versions.clear();
   for (const auto& api : response->api_keys) n.versions.push_back({api.api_key, {api.min_version, api.max_version}});
   std::sort(n.versions.begin(), n.versions.end(), [](const auto& a, const auto& b) { return a.first < b.first; });

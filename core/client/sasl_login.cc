@@ -142,6 +142,7 @@ Login sasl_login(SaslAccount account, RandomBytes random) {
                                                                     LoginDone done) -> std::shared_ptr<void> {
     const std::string user = option_of(account.login, "username"), password = option_of(account.login, "password");
     const auto exchange = std::make_shared<Exchange>(connections, node, std::move(done), account.mechanism);
+
     if (account.kerberos) {
       exchange->gssapi = account.kerberos(connections.state(node).address.host, connections.executor(),
                                           [weak = std::weak_ptr(exchange)](const sasl::GssapiStep& step) {
@@ -161,6 +162,7 @@ Login sasl_login(SaslAccount account, RandomBytes random) {
     } else {
       exchange->mechanism = std::make_unique<sasl::PlainClient>(user, password);
     }
+
     exchange->begin();
     return exchange;
   };

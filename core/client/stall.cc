@@ -54,10 +54,12 @@ void explain_connections(std::span<const ConnectionState> states, BrokerId broke
   }
   std::string at = join(addresses, ", ");
   if (broker >= 0) at = fmt::format("{} (advertised by broker {})", at, broker);
+
   const std::string correct = broker >= 0 ? "correct the broker's advertised.listeners" : "correct the address";
   const std::string tests_address =
       "`kz doctor " + shell_quote_for_display(shown.address.text()) + "` tests that address";
   const bool never_worked = std::ranges::none_of(states, &ConnectionState::responded);
+
   if (shown.resolving) {
     set_cause(out, fmt::format("the name in {} has not resolved yet", at), kSlowLookupRemedy);
   } else if (why.code == Errc::kResolve) {

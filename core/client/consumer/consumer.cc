@@ -42,6 +42,7 @@ Consumer::Consumer(KafkaClient& client, ConsumerConfig config)
     pump();
   });
   client_.set_ready_listener([this](BrokerId) { pump(); });
+
   if (!config_.group.group_id.empty()) {
     GroupMember::Callbacks callbacks;
     callbacks.revoke = std::bind_front(&Consumer::revoke, this);
@@ -231,6 +232,7 @@ void Consumer::pump() {
   request_committed_offsets();
   request_offset_resets();
   if (buffered_ >= config_.buffer_bytes_max) return;
+
   const TimePoint at = now();
   TimePoint next = TimePoint::max();
   std::map<BrokerId, std::vector<TopicPartition>> by_node;
@@ -250,6 +252,7 @@ void Consumer::pump() {
     if (!fetching_[node]) by_node[node].push_back(tp);
   }
   if (stale) client_.request_metadata();
+
   for (auto& [node, list] : by_node) {
     if (client_.connections().ready(node)) {
       fetch(node, list);
@@ -272,6 +275,7 @@ void Consumer::fetch(BrokerId node, const std::vector<TopicPartition>& list) {
   request.max_bytes = config_.fetch_max_bytes;
   request.isolation_level = config_.read_committed ? 1 : 0;
   request.rack_id = config_.rack;
+
   std::map<TopicPartition, std::pair<uint64_t, Offset>> requested;
   std::map<std::string, size_t> index;
   // The broker fills the response in request order, so rotate the partitions for fairness.
@@ -290,6 +294,7 @@ void Consumer::fetch(BrokerId node, const std::vector<TopicPartition>& list) {
     part.partition_max_bytes = config_.max_partition_fetch_bytes;
     requested[tp] = {p.generation, p.position};
   }
+
   fetching_[node] = true;
   SendOptions options;
   options.min_version = 4;
@@ -312,12 +317,14 @@ void Consumer::on_fetch(std::map<TopicPartition, std::pair<uint64_t, Offset>> re
     }
     return schedule_pump(now() + ms(config_.retry_backoff_ms));
   }
+
   client_.connections().throttle(node, ms(response->throttle_time_ms));
   if (response->throttle_time_ms > 0 && response->responses.empty()) {  // KIP-219
     for (auto& [tp, p] : partitions_) {
       if (requested.contains(tp)) p.last_error = ErrorCode::kThrottlingQuotaExceeded;
     }
   }
+
   const auto alive = lifetime_.token();
   for (auto& t : response->responses) {
     for (auto& data : t.partitions) {
@@ -379,10 +386,12 @@ void Consumer::on_fetched(const TopicPartition& tp, Partition& p, BrokerId node,
                                                          std::to_string(static_cast<int>(data.error_code)) +
                                                          " while fetching from partition " + tp.text());
   }
+
   if (data.preferred_read_replica >= 0 && data.preferred_read_replica != node) {
     p.preferred = data.preferred_read_replica;
     p.preferred_until = now() + ms(client_.config().metadata_max_age_ms);
   }
+
   const Slice& records = data.records.slice();
   p.drained = records.empty();
   if (records.empty()) return;
@@ -398,12 +407,14 @@ void Consumer::on_fetched(const TopicPartition& tp, Partition& p, BrokerId node,
                     " whose size is larger than the fetch size " + std::to_string(config_.max_partition_fetch_bytes) +
                     " and hence cannot be returned.");
   }
+
   chunk.read_committed = config_.read_committed;
   if (config_.read_committed && data.aborted_transactions) {
     for (const auto& a : *data.aborted_transactions) chunk.aborted.emplace_back(a.producer_id, a.first_offset);
     std::sort(chunk.aborted.begin(), chunk.aborted.end(),
               [](const auto& a, const auto& b) { return a.second < b.second; });
   }
+
   p.position = chunk.next;
   p.epochs.add(records.bytes(), leader_epoch(tp));
   p.buffered_bytes += records.size();
@@ -596,6 +607,7 @@ void Consumer::request_committed_offsets() {
     generations[tp] = p.generation;
   }
   if (wanted.empty()) return;
+
   group_->fetch_committed(wanted, [this, generations](std::optional<GroupMember::Offsets> offsets) {
     for (const auto& [tp, expected_generation] : generations) {
       auto it = partitions_.find(tp);
@@ -633,6 +645,7 @@ void Consumer::request_offset_resets() {
     by_node[leader].push_back(tp);
   }
   if (stale) client_.request_metadata();
+
   for (auto& [node, list] : by_node) {
     kafka::ListOffsetsRequest request;
     request.replica_id = -1;
@@ -648,6 +661,7 @@ void Consumer::request_offset_resets() {
       part.timestamp = partitions_.at(tp).reset_to;
       generations[tp] = partitions_.at(tp).generation;
     }
+
     SendOptions options;
     options.min_version = config_.read_committed ? 2 : 1;
     options.max_version = kafka::kMaxVersion34<kafka::ListOffsetsRequest>;
@@ -660,11 +674,13 @@ void Consumer::request_offset_resets() {
               for (const auto& p : t.partitions) results[{t.name, p.partition_index}] = {p.error_code, p.offset};
             }
           }
+
           for (const auto& [tp, expected_generation] : generations) {
             auto it = partitions_.find(tp);
             if (it == partitions_.end() || it->second.generation != expected_generation) continue;
             Partition& p = it->second;
             p.request_in_flight = false;
+
             const auto result = results.find(tp);
             if (result != results.end()) p.last_error = result->second.first;
             if (result != results.end() && result->second.first == ErrorCode::kNone && result->second.second >= 0) {
@@ -677,6 +693,7 @@ void Consumer::request_offset_resets() {
               log_.info("Resetting offset for partition {} to position {}", tp.text(), p.position);
               continue;
             }
+
             if (result != results.end() && result->second.first == ErrorCode::kTopicAuthorizationFailed) {
               return fail(ErrorCode::kTopicAuthorizationFailed, rejection(tp.topic, result->second.first));
             }

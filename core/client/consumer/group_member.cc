@@ -85,11 +85,13 @@ void GroupMember::find_coordinator() {
       find_coordinator();
     }));
   };
+
   const BrokerId node = client_.pick_node();
   if (node == kNoNode || !client_.has_metadata()) {
     if (!client_.has_metadata()) client_.request_metadata();
     return again();
   }
+
   client::find_coordinator(
       client_, node, kafka::CoordinatorType::kGroup, config_.group_id, {},
       lifetime_.guard([this, again](Result<Coordinator> found) {
@@ -103,11 +105,13 @@ void GroupMember::find_coordinator() {
           client_.request_metadata();
           return again();
         }
+
         finding_ = false;
         coordinator_ = last_coordinator_ = found->node.id;
         last_heartbeat_ = now();
         log_.info("Discovered group coordinator {}:{} (id: {} rack: null)", found->node.host, found->node.port,
                   coordinator_of(coordinator_));
+
         auto waiting = std::move(waiting_);
         waiting_.clear();
         for (auto& fn : waiting) {
@@ -170,6 +174,7 @@ void GroupMember::join() {
   const uint64_t round = ++epoch_;
   with_coordinator([this, round](BrokerId node) {
     if (round != epoch_ || state_ != State::kJoining) return;
+
     kafka::JoinGroupRequest request;
     request.group_id = config_.group_id;
     request.session_timeout_ms = config_.session_timeout_ms;
@@ -177,6 +182,7 @@ void GroupMember::join() {
     request.member_id = member_id_;
     request.group_instance_id = config_.instance_id;
     request.protocol_type = "consumer";
+
     const std::vector<std::string> topics(topics_.begin(), topics_.end());
     for (Strategy s : config_.strategies) {
       // A cooperative leader withholds a claimed partition until its owner revokes it and rejoins. An eager member has
@@ -184,6 +190,7 @@ void GroupMember::join() {
       const auto& claimed = s == Strategy::kCooperativeSticky ? consuming_ : owned_;
       request.protocols.push_back({std::string(strategy_name(s)), member_metadata(s, topics, claimed, generation_)});
     }
+
     // The response arrives only after all members have joined, which can take the whole rebalance timeout.
     SendOptions options;
     options.timeout_ms = std::max(client_.config().request_timeout_ms, config_.rebalance_timeout_ms + 5000);
@@ -380,17 +387,20 @@ void GroupMember::heartbeat() {
     }
     return;
   }
+
   heartbeat_running_ = true;
   with_coordinator([this, round = epoch_](BrokerId node) {
     if (round != epoch_ || !sends_heartbeats()) {
       heartbeat_running_ = false;
       return;
     }
+
     kafka::HeartbeatRequest request;
     request.group_id = config_.group_id;
     request.generation_id = generation_;
     request.member_id = member_id_;
     request.group_instance_id = config_.instance_id;
+
     client_.send<kafka::HeartbeatRequest, kafka::HeartbeatResponse>(
         node, std::move(request), {},
         lifetime_.guard([this, round](Result<kafka::HeartbeatResponse> response, int16_t) {
@@ -474,6 +484,7 @@ void GroupMember::fetch_committed(std::vector<TopicPartition> partitions,
             mark_coordinator_unknown();
             return done(std::nullopt);
           }
+
           Offsets out;
           ErrorCode error = response->error_code;
           const auto take = [&](const std::string& topic, const auto& p) {
@@ -492,6 +503,7 @@ void GroupMember::fetch_committed(std::vector<TopicPartition> partitions,
               for (const auto& p : t.partitions) take(t.name, p);
             }
           }
+
           if (error == ErrorCode::kNone) return done(std::move(out));
           if (error == ErrorCode::kNotCoordinator || error == ErrorCode::kCoordinatorNotAvailable)
             mark_coordinator_unknown();
@@ -517,6 +529,7 @@ void GroupMember::commit(Offsets offsets, std::function<void(Commit)> done) {
     std::map<std::string, std::vector<kafka::OffsetCommitRequest::OffsetCommitRequestPartition>> by_topic;
     for (const auto& [tp, at] : offsets) by_topic[tp.topic].push_back({tp.partition, at.offset, at.epoch, -1, ""});
     for (auto& [topic, list] : by_topic) request.topics.push_back({topic, std::move(list)});
+
     // From version 9 on, an expired group is GROUP_ID_NOT_FOUND, not the ILLEGAL_GENERATION that causes a rejoin.
     const SendOptions options{.min_version = 2, .max_version = kafka::kMaxVersion34<kafka::OffsetCommitRequest>};
     client_.send<kafka::OffsetCommitRequest, kafka::OffsetCommitResponse>(
@@ -527,6 +540,7 @@ void GroupMember::commit(Offsets offsets, std::function<void(Commit)> done) {
             mark_coordinator_unknown();
             return done({ErrorCode::kCoordinatorNotAvailable, true});
           }
+
           ErrorCode error = ErrorCode::kNone;
           for (const auto& t : response->topics) {
             for (const auto& p : t.partitions) {
@@ -534,6 +548,7 @@ void GroupMember::commit(Offsets offsets, std::function<void(Commit)> done) {
             }
           }
           if (error == ErrorCode::kNone) return done({});
+
           log_.warn("Offset commit failed: {}", kafka::error_message(error));
           const bool gone = error == ErrorCode::kNotCoordinator || error == ErrorCode::kCoordinatorNotAvailable ||
                             error == ErrorCode::kRequestTimedOut;
@@ -572,6 +587,7 @@ void GroupMember::send_leave_group(bool rebalancing, TimePoint until, std::funct
   client_.executor().after(kLeaveWaitMin, lifetime_.guard([found, done] {
     if (!*found) done();
   }));
+
   with_coordinator([this, rebalancing, until, done, found](BrokerId node) {
     *found = true;
     client_.send_versioned<kafka::LeaveGroupRequest, kafka::LeaveGroupResponse>(
@@ -594,6 +610,7 @@ void GroupMember::send_leave_group(bool rebalancing, TimePoint until, std::funct
           const bool lost = !response && response.error().code != Errc::kUnsupportedVersion;
           const Duration pause = ms(config_.retry_backoff_ms);
           if ((!moving && !lost) || now() + pause >= until) return done();
+
           mark_coordinator_unknown();
           client_.executor().after(
               pause, lifetime_.guard([this, rebalancing, until, done] { send_leave_group(rebalancing, until, done); }));

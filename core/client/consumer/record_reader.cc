@@ -37,11 +37,13 @@ Fallible<void> RecordReader::read(const FetchedChunk& chunk, const std::function
   while (auto bytes = batches.next()) {
     const size_t at = position;
     position += bytes->size();
+
     if (kafka::magic_at(*bytes) < 2) {
       if (check_crcs_ && !kafka::legacy_crc_ok(*bytes)) {
         return failure(
             invalid(chunk.tp, kafka::BatchView(*bytes).base_offset(), "Record is corrupt (stored crc does not match)"));
       }
+
       bool keep_reading = true;
       const Status ok =
           kafka::for_each_legacy_record(*bytes, decompressor_, limit_, [&](const kafka::LegacyRecord& record) {
@@ -60,6 +62,7 @@ Fallible<void> RecordReader::read(const FetchedChunk& chunk, const std::function
             keep_reading = each(out);
             return keep_reading;
           });
+
       const Offset last = kafka::BatchView(*bytes).base_offset();
       if (!ok && ok.error().code == Errc::kTooLarge && on_oversized_batch) {
         keep_reading = last < chunk.from || on_oversized_batch(last, last);
@@ -69,6 +72,7 @@ Fallible<void> RecordReader::read(const FetchedChunk& chunk, const std::function
       if (!keep_reading) return {};
       continue;
     }
+
     const kafka::BatchView batch(*bytes);
     // An earlier marker still ends its aborted transaction, which matters if the caller resumes within a chunk.
     if (batch.last_offset() < chunk.from && !batch.control()) continue;
@@ -77,6 +81,7 @@ Fallible<void> RecordReader::read(const FetchedChunk& chunk, const std::function
                              "Record is corrupt (stored crc = " + std::to_string(batch.crc()) +
                                  ", computed crc = " + std::to_string(batch.compute_crc()) + ")"));
     }
+
     if (chunk.read_committed && batch.has_producer_id()) {
       while (next_aborted < chunk.aborted.size() && chunk.aborted[next_aborted].second <= batch.last_offset()) {
         aborting.insert(chunk.aborted[next_aborted++].first);
@@ -84,12 +89,14 @@ Fallible<void> RecordReader::read(const FetchedChunk& chunk, const std::function
     }
     // Skipped before decompression, because the caller cannot interrupt work that yields no records.
     if (!batch.control() && batch.transactional() && aborting.contains(batch.producer_id())) continue;
+
     auto body = kafka::uncompressed_body(chunk.records.sub(at, bytes->size()), decompressor_, limit_);
     if (!body && body.error().code == Errc::kTooLarge && on_oversized_batch) {
       if (!on_oversized_batch(batch.base_offset(), batch.last_offset())) return {};
       continue;
     }
     if (!body) return failure(invalid(chunk.tp, batch.base_offset(), body.error().what));
+
     kafka::RecordIterator records(batch, body->bytes());
     kafka::RecordView record;
     if (batch.control()) {
@@ -100,6 +107,7 @@ Fallible<void> RecordReader::read(const FetchedChunk& chunk, const std::function
       }
       continue;
     }
+
     const auto time = batch.log_append_time() ? ConsumedRecord::Time::kLogAppend : ConsumedRecord::Time::kCreate;
     while (records.next(record)) {
       if (record.offset < chunk.from) continue;

@@ -108,6 +108,7 @@ bool Producer::send(const ProducerRecord& record) {
   ++outstanding_;
   const size_t size = kafka::BatchBuilder::size_upper_bound(record.key, record.value, record.headers);
   const DeliveredRecord info = delivered_record(record);
+
   if (size > static_cast<size_t>(config_.max_request_size)) {
     fail_records(
         t.name, -1, {info}, ErrorCode::kMessageTooLarge, "org.apache.kafka.common.errors.RecordTooLargeException",
@@ -121,9 +122,11 @@ bool Producer::send(const ProducerRecord& record) {
                  "failed with errors.");
     return false;
   }
+
   if (t.waiting.empty() && refresh(t)) return append(t, record);
   // The last metadata had an error for the topic. The next one decides whether the record fails.
   if (t.waiting.empty() && client_.cluster().topic(t.name) != nullptr) client_.request_metadata();
+
   Waiting w;
   w.partition = record.partition;
   if (record.key) w.key = as_text(*record.key);
@@ -135,6 +138,7 @@ bool Producer::send(const ProducerRecord& record) {
   w.info = info;
   w.deadline = now() + ms(config_.max_block_ms);
   w.size = size;
+
   buffered_bytes_ += size;
   arm(w.deadline);
   t.waiting.push_back(std::move(w));
@@ -179,6 +183,7 @@ bool Producer::append(Topic& t, const ProducerRecord& record) {
                      std::to_string(config_.max_block_ms) + " ms.");
     return false;
   }
+
   Partition& p = *t.partitions[static_cast<size_t>(index)];
   const auto limit = static_cast<size_t>(config_.batch_size);
   if (!has_room(p, size)) {
@@ -192,6 +197,7 @@ bool Producer::append(Topic& t, const ProducerRecord& record) {
     p.queue.push_back(std::move(batch));
     if (lingers()) arm(now() + ms(config_.linger_ms));
   }
+
   Batch& batch = *p.queue.back();
   const size_t bytes_before = batch.records.empty() ? 0 : batch.builder->uncompressed_size();
   batch.builder->append(record.timestamp_ms, record.key, record.value, record.headers);
@@ -200,6 +206,7 @@ bool Producer::append(Topic& t, const ProducerRecord& record) {
   batch.size += size;
   ++record_count_;
   buffered_bytes_ += size;
+
   if (batch.builder->uncompressed_size() >= limit) close_last_batch(p);
   if (!lingers()) schedule_pump();
   return true;
@@ -228,6 +235,7 @@ void Producer::release_waiting() {
       }
       continue;
     }
+
     std::deque<Waiting> waiting = std::move(t->waiting);
     t->waiting.clear();
     for (const Waiting& w : waiting) {
@@ -243,6 +251,7 @@ void Producer::release_waiting() {
       record.headers = headers;
       record.timestamp_ms = w.timestamp_ms;
       record.token = w.info.token;
+
       buffered_bytes_ -= w.size;
       append(*t, record);
     }
@@ -388,6 +397,7 @@ bool Producer::sendable(Partition& p, BrokerId leader, TimePoint at, TimePoint& 
     next = std::min(next, batch.not_before);
     return false;
   }
+
   const bool full = batch.closed || p.queue.size() > 1 || !lingers();
   if (!full && batch.attempts == 0) {
     const TimePoint lingered = batch.created + ms(config_.linger_ms);
@@ -396,14 +406,17 @@ bool Producer::sendable(Partition& p, BrokerId leader, TimePoint at, TimePoint& 
       return false;
     }
   }
+
   // A batch can overtake an earlier one that fails, unless the broker already knows this producer's sequence. So the
   // first batch of a partition and each retry are sent alone.
   if (!p.in_flight.empty()) {
     const bool retrying = batch.attempts > 0 || p.in_flight.back()->attempts > 1;
     if (!p.acknowledged || retrying || config_.max_in_flight == 1) return false;
   }
+
   if (!config_.idempotence) return true;
   if (producer_id_ < 0 || p.in_flight.size() >= kSequencedInFlightMax) return false;
+
   const bool sent_before = batch.base_sequence != kafka::kNoSequence;
   if (p.needs_bump || (!sent_before && (p.epoch != epoch_ || p.producer_id != producer_id_))) {
     // A new epoch starts at sequence 0, so no batch of the old epoch may still be in flight. If another partition
@@ -418,12 +431,14 @@ bool Producer::sendable(Partition& p, BrokerId leader, TimePoint at, TimePoint& 
       }
       ++epoch_;
     }
+
     p.needs_bump = false;
     p.epoch = epoch_;
     p.producer_id = producer_id_;
     p.next_sequence = 0;
     for (const BatchPtr& queued : p.queue) queued->base_sequence = kafka::kNoSequence;
   }
+
   return !transactions_ || transactions_->includes(p.tp);
 }
 
@@ -438,6 +453,7 @@ bool Producer::seal(Partition& p, Batch& batch) {
     batch.producer_id = p.producer_id;
     p.next_sequence = kafka::increment_sequence(p.next_sequence, static_cast<int32_t>(batch.records.size()));
   }
+
   if (batch.builder) {
     auto& options = batch.builder->options();
     if (config_.idempotence) {
@@ -466,6 +482,7 @@ void Producer::pump() {
   if (alive.expired()) return;
 
   if (config_.idempotence && producer_id_ < 0) init_producer_id();
+
   const TimePoint at = now();
   TimePoint next = TimePoint::max();
   std::map<BrokerId, std::vector<Partition*>> by_node;
@@ -480,6 +497,7 @@ void Producer::pump() {
         stale = true;
         continue;
       }
+
       auto busy = requests_.find(leader);
       if (busy != requests_.end() && busy->second >= config_.max_in_flight) continue;
       // Drain batches only for a ready connection, so that waiting for a broker does not use up retries.
@@ -492,6 +510,7 @@ void Producer::pump() {
     }
   }
   if (stale) client_.request_metadata();
+
   bool again = false;
   for (auto& [node, partitions] : by_node) {
     send_to(node, partitions);
@@ -522,10 +541,12 @@ void Producer::send_to(BrokerId node, std::vector<Partition*> partitions) {
     std::rotate(partitions.begin(), partitions.begin() + static_cast<std::ptrdiff_t>(rotate_++ % partitions.size()),
                 partitions.end());
   }
+
   kafka::ProduceRequest request;
   if (transactions_) request.transactional_id = transactions_->id();
   request.acks = config_.acks;
   request.timeout_ms = config_.request_timeout_ms;
+
   std::vector<std::pair<Partition*, BatchPtr>> sent;
   std::map<std::string, size_t> index;
   size_t bytes = 0;
@@ -540,10 +561,12 @@ void Producer::send_to(BrokerId node, std::vector<Partition*> partitions) {
              "cannot compress the batch", -1);
       continue;
     }
+
     bytes += batch->bytes.size();
     ++batch->attempts;
     batch->node = node;
     batch->request = number;
+
     auto [it, fresh] = index.emplace(p->tp.topic, request.topic_data.size());
     if (fresh) request.topic_data.emplace_back().name = p->tp.topic;
     request.topic_data[it->second].partition_data.push_back({p->tp.partition, batch->bytes});
@@ -551,6 +574,7 @@ void Producer::send_to(BrokerId node, std::vector<Partition*> partitions) {
     sent.emplace_back(p, std::move(batch));
   }
   if (sent.empty()) return;
+
   ++requests_[node];
   SendOptions options;
   options.min_version = config_.codec == kafka::Codec::kZstd ? 7 : 3;
@@ -679,6 +703,7 @@ void Producer::complete(Partition& p, const BatchPtr& batch,
   // This error only follows from that of an earlier batch.
   if (result.error_code != ErrorCode::kOutOfOrderSequenceNumber) p.last_error = result.error_code;
   if (result.error_code == ErrorCode::kNotEnoughReplicas) client_.request_metadata();  // explain() needs the ISR
+
   switch (result.error_code) {
     case ErrorCode::kNone:
       return finish(p, batch, ErrorCode::kNone, "", "", result.base_offset);
@@ -704,6 +729,7 @@ void Producer::complete(Partition& p, const BatchPtr& batch,
     default:
       break;
   }
+
   if (!result.record_errors.empty() && !kafka::error_retriable(result.error_code))
     return finish_invalid(p, batch, result);
   retry_or_fail(p, batch, result.error_code, message);
@@ -757,6 +783,7 @@ bool Producer::split(Partition& p, const BatchPtr& batch) {
   const kafka::BatchView view(batch->bytes.bytes());
   kafka::RecordIterator records(view, body->bytes());
   std::erase(p.in_flight, batch);
+
   std::vector<BatchPtr> halves;
   const size_t half = (batch->records.size() + 1) / 2;
   kafka::RecordView record;
@@ -774,10 +801,12 @@ bool Producer::split(Partition& p, const BatchPtr& batch) {
       }
       halves.push_back(std::move(next));
     }
+
     Batch& target = *halves.back();
     target.builder->append_view(static_cast<int32_t>(target.records.size()), record);
     target.records.push_back(batch->records[i]);
   }
+
   for (size_t i = 0; i < halves.size(); ++i) halves[i]->size = i == 0 ? batch->size / 2 : batch->size - batch->size / 2;
   for (auto it = halves.rbegin(); it != halves.rend(); ++it) insert_in_order(p, *it);
   return true;
@@ -850,6 +879,7 @@ void Producer::expire_batches() {
     }
   }
   if (next != TimePoint::max()) arm(next);
+
   const auto alive = lifetime_.token();
   for (auto& [p, batch] : expired) {
     finish_expired(*p, batch);

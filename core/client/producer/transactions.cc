@@ -112,6 +112,7 @@ bool Transactions::includes(const TopicPartition& tp) {
 void Transactions::add_partitions() {
   if (to_add_.empty() || !adding_.empty()) return;
   adding_ = std::exchange(to_add_, {});
+
   kafka::AddPartitionsToTxnRequest request;
   request.transactional_id = config_.id;
   request.producer_id = producer_id_;
@@ -119,6 +120,7 @@ void Transactions::add_partitions() {
   std::map<std::string, std::vector<int32_t>> topics;
   for (const TopicPartition& tp : adding_) topics[tp.topic].push_back(tp.partition);
   for (auto& [name, partitions] : topics) request.topics.push_back({name, std::move(partitions)});
+
   using Response = kafka::AddPartitionsToTxnResponse;
   const auto first_error = [](const Response& r) {
     for (const auto& topic : r.results) {
@@ -129,6 +131,7 @@ void Transactions::add_partitions() {
     }
     return ErrorCode::kNone;
   };
+
   send_to_coordinator<kafka::AddPartitionsToTxnRequest, Response>(
       std::move(request), first_error, [this, during = ended_](ErrorCode error, const Response*) {
         // a stale response from an earlier transaction

@@ -66,6 +66,7 @@ Result<ZkConnectString> parse_zk_connect(std::string_view text) {
     if (chroot != "/") out.chroot = chroot;
     text = text.substr(0, slash);
   }
+
   while (!text.empty()) {
     const size_t comma = std::min(text.find(','), text.size());
     std::string_view item = text.substr(0, comma);
@@ -73,6 +74,7 @@ Result<ZkConnectString> parse_zk_connect(std::string_view text) {
     while (!item.empty() && item.front() == ' ') item.remove_prefix(1);
     while (!item.empty() && item.back() == ' ') item.remove_suffix(1);
     if (item.empty()) continue;
+
     ZkConnectString::Host host;
     const HostPortParts parts = split_host_port(item);
     if (item.starts_with('[') && !item.contains(']'))
@@ -84,6 +86,7 @@ Result<ZkConnectString> parse_zk_connect(std::string_view text) {
     if (host.host.empty()) return fail(Errc::kInvalidArgument, "empty host in connect string");
     out.hosts.push_back(std::move(host));
   }
+
   if (out.hosts.empty()) return fail(Errc::kInvalidArgument, "no host in connect string");
   return out;
 }
@@ -232,6 +235,7 @@ void ZkClient::lost(const char* why, bool response_too_large) {
   } else {
     log_.debug("cannot establish a session with {} ({})", server(), why);
   }
+
   ZkSession::Output out;
   if (response_too_large) session_.on_response_too_large(out);
   session_.on_transport_lost(out);
@@ -241,17 +245,20 @@ void ZkClient::lost(const char* why, bool response_too_large) {
         "servers' jute.maxbuffer limits the size of requests and znodes (1048575 bytes by default)",
         server(), bytes);
   }
+
   if (closing_ && was_connected) {
     // The server closed first, or the closeSession response was lost. Nothing more can be done for this session.
     finish_close(std::move(out));
     return;
   }
+
   next_host_ = (next_host_ + 1) % where_.hosts.size();
   ++tried_;
   const bool all_tried = tried_ % where_.hosts.size() == 0;
   if (!was_connected && all_tried && config_.fail_queued) session_.fail_queued(KeeperCode::kConnectionLoss, out);
   const Duration idle = all_tried ? reconnect_backoff(config_, tried_ / where_.hosts.size(), rng_) : Duration{};
   connect_next(was_connected ? pause_after_connection() : idle);
+
   const auto alive = lifetime_.token();
   for (auto& call : out.calls) {
     call();
@@ -291,6 +298,7 @@ void ZkClient::run(ZkSession::Output out) {
     for (Slice& f : out.frames) connector_.send(conn_, Chain(std::move(f)));
   }
   if (!out.gssapi_error.empty()) log_.error("SASL authentication with {} failed: {}", server(), out.gssapi_error);
+
   const auto happened = out.happened;
   using SessionEvent = ZkSession::SessionEvent;
   if (happened == SessionEvent::kClosed) return finish_close(std::move(out));
@@ -308,6 +316,7 @@ void ZkClient::run(ZkSession::Output out) {
     attempt_deadline_ = TimePoint::max();
   }
   if (started_) arm_timer();
+
   const auto alive = lifetime_.token();
   if (happened == SessionEvent::kConnected) {
     emit(ZkEvent::kConnected);
@@ -317,6 +326,7 @@ void ZkClient::run(ZkSession::Output out) {
     call();
     if (alive.expired()) return;
   }
+
   if ((happened == SessionEvent::kExpired || happened == SessionEvent::kAuthFailed) && closing_) {
     finish_close({});
   } else if (happened == SessionEvent::kExpired) {
@@ -510,6 +520,7 @@ void ZkClient::multi(std::vector<Op> ops, MultiDone done) {
         break;
     }
   }
+
   ZkSession::Request request;
   request.type = OpCode::kMulti;
   request.body = zk::encode_multi(items);
@@ -527,6 +538,7 @@ void ZkClient::multi(std::vector<Op> ops, MultiDone done) {
     }
     done(err, std::move(results));
   };
+
   submit(std::move(request));
 }
 

@@ -104,6 +104,7 @@ void ZkSession::on_frame(const Slice& bytes, TimePoint now, Output& out) {
   last_received_ = now;
   if (phase_ == Phase::kHandshake) return on_connect_response(bytes, now, out);
   if (phase_ != Phase::kConnected && phase_ != Phase::kSasl) return;
+
   Reader r(bytes);
   const int32_t xid = r.i32();
   const int64_t zxid = r.i64();
@@ -113,8 +114,10 @@ void ZkSession::on_frame(const Slice& bytes, TimePoint now, Output& out) {
     out.why = "reply header is truncated";
     return;
   }
+
   if (gssapi_) return on_gssapi_response(err, bytes.sub(r.position()), out);
   if (phase_ == Phase::kSasl) return on_sasl(err, bytes.sub(r.position()), now, out);
+
   if (xid == zk::kXidPing) {
     ping_outstanding_ = false;
     return;
@@ -131,6 +134,7 @@ void ZkSession::on_frame(const Slice& bytes, TimePoint now, Output& out) {
     if (err != zk::KeeperCode::kOk) end(zk::KeeperCode::kAuthFailed, SessionEvent::kAuthFailed, out);
     return;
   }
+
   if (zxid > 0) last_zxid_ = std::max(last_zxid_, zxid);
   on_reply(xid, err, bytes.sub(r.position()), out);
 }
@@ -235,6 +239,7 @@ void ZkSession::rearm_watches(TimePoint now, Output& out) {
   const bool persistent = !watches_.empty(Kind::kPersistent) || !watches_.empty(Kind::kRecursive);
   zk::SetWatches2 batch;
   size_t bytes = 0;
+
   const auto flush = [&] {
     if (bytes == 0) return;
     batch.relative_zxid = last_zxid_;
@@ -248,6 +253,7 @@ void ZkSession::rearm_watches(TimePoint now, Output& out) {
     batch = {};
     bytes = 0;
   };
+
   const auto add = [&](Kind kind, auto& list) {
     watches_.for_each(kind, [&](const std::string& path) {
       list.push_back(path);
@@ -255,6 +261,7 @@ void ZkSession::rearm_watches(TimePoint now, Output& out) {
       if (bytes >= kRearmBytesMax) flush();
     });
   };
+
   add(Kind::kData, batch.data);
   add(Kind::kExists, batch.exist);
   add(Kind::kChild, batch.child);
@@ -311,6 +318,7 @@ void ZkSession::finish(Request& request, zk::KeeperCode err, Slice body, Output&
       break;
     }
   }
+
   if (!request.done) return;
   out.calls.emplace_back(
       [done = std::move(request.done), err, body = std::move(body)]() mutable { done(err, std::move(body)); });

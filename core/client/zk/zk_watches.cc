@@ -26,6 +26,7 @@ void ZkWatches::fire(zk::EventType type, const std::string& path, std::vector<Ev
     for (const Watcher& w : it->second) add_once(notified, w);
     of(kind).erase(it);
   };
+
   switch (type) {
     case zk::EventType::kNodeCreated:
     case zk::EventType::kNodeDataChanged:
@@ -43,9 +44,11 @@ void ZkWatches::fire(zk::EventType type, const std::string& path, std::vector<Ev
     default:
       return;
   }
+
   if (const auto it = of(Kind::kPersistent).find(path); it != of(Kind::kPersistent).end()) {
     for (const Watcher& w : it->second) add_once(notified, w);
   }
+
   // A recursive watch covers its node and all descendants. Child-list events are meant for other watches.
   const bool recursive = type != zk::EventType::kNodeChildrenChanged && !of(Kind::kRecursive).empty();
   for (std::string_view at = path; recursive && !at.empty();) {
@@ -56,6 +59,7 @@ void ZkWatches::fire(zk::EventType type, const std::string& path, std::vector<Ev
     if (at == "/") break;
     at = at.substr(0, std::max<size_t>(at.rfind('/'), 1));
   }
+
   for (Watcher& w : notified) out.push_back({type, path, std::move(w)});
 }
 
