@@ -197,11 +197,13 @@ void Connection::read_some() {
         fail_with(n.error());
         break;
       }
+
       received = *n;
       const size_t step = frame_size_ / kProgressSteps + 1;
       if (partial_have_ % step + received >= step) last_progress_ = reactor_.now().mono;
       partial_have_ += received;
       if (received > 0) last_activity_ = reactor_.now().mono;
+
       if (partial_have_ == frame_size_) {
         input_ = Input::kLength;
         header_have_ = 0;
@@ -214,6 +216,7 @@ void Connection::read_some() {
         wait_for_memory();
         break;
       }
+
       MutableBytes space = reactor_.receive_scratch();
       if (large_frames_) space = space.first(kReadAheadLarge);
       requested = space.size();
@@ -222,12 +225,14 @@ void Connection::read_some() {
         fail_with(n.error());
         break;
       }
+
       received = *n;
       if (received > 0) last_activity_ = reactor_.now().mono;
       parse(space.first(received), nullptr);
     }
     if (received < requested) break;  // a short read means that the socket is drained
   }
+
   busy_ = false;
   finish_events();
 }
@@ -242,6 +247,7 @@ void Connection::parse(Bytes data, const Slice* owner) {
       if (!owner) backlog_slab_bytes_ = backlog_.size();
       return;
     }
+
     if (header_have_ < 4) {
       const size_t n = std::min(size_t{4} - header_have_, data.size() - at);
       std::memcpy(header_.data() + header_have_, data.data() + at, n);
@@ -250,6 +256,7 @@ void Connection::parse(Bytes data, const Slice* owner) {
       if (header_have_ < 4) return;
       if (!begin_frame(data.subspan(at))) return;
     }
+
     const size_t rest = data.size() - at;
     if (rest >= frame_size_) {
       const size_t size = frame_size_;

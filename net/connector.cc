@@ -123,12 +123,14 @@ void TcpConnector::Impl::connect_next(ConnId id) {
       attempt.address_failed({Errc::kIo, "socket", errno});
       continue;
     }
+
     configure_stream(fd.get(), address, options.send_buffer_bytes, options.receive_buffer_bytes);
     if (::connect(fd.get(), address.get(), address.size) == 0) return start_tls(id, fd.release(), address);
     if (errno != EINPROGRESS) {
       attempt.address_failed(error_of_connect(errno));
       continue;
     }
+
     attempt.watch.emplace(reactor, fd.release(), [] {}, [this, id] { connect_finished(id); });
     attempt.watch->arm_write();
     attempt.timer = reactor.after(connect_timeout(attempt), [weak = weak_from_this(), id] {
@@ -144,6 +146,7 @@ void TcpConnector::Impl::connect_next(ConnId id) {
     });
     return;
   }
+
   failed(id, attempt.errors.most_informative());
 }
 

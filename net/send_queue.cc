@@ -46,6 +46,7 @@ Status SendQueue::gather(const Transport& transport, MutableBytes scratch, Batch
     batch.pieces[batch.count++] = {const_cast<std::byte*>(data), size};
     batch.bytes += size;
   };
+
   for (size_t i = head_; i < items_.size() && batch.count < batch.pieces.size(); ++i) {
     if (const auto* slice = std::get_if<Slice>(&items_[i])) {
       add(slice->data(), slice->size());
@@ -57,6 +58,7 @@ Status SendQueue::gather(const Transport& transport, MutableBytes scratch, Batch
         batch.more = true;
         return {};
       }
+
       const size_t want = std::min(static_cast<size_t>(file.size), scratch.size() - scratch_used);
       if (want == 0) break;
       std::byte* into = scratch.data() + scratch_used;
@@ -68,6 +70,7 @@ Status SendQueue::gather(const Transport& transport, MutableBytes scratch, Batch
       if (static_cast<int64_t>(got) < file.size) break;
     }
   }
+
   batch.more = batch.bytes < bytes_;
   return {};
 }
@@ -99,9 +102,11 @@ void SendQueue::consume(size_t n) {
       }
       n -= static_cast<size_t>(file.size);
     }
+
     item = Slice();  // release the buffer or file immediately
     ++head_;
   }
+
   if (head_ == items_.size()) {
     memory_ = current_memory_ = 0;
     // An idle connection keeps only a small vector.

@@ -102,6 +102,7 @@ std::vector<Address> parse_numeric(const std::string& host, uint16_t port) {
 
 Result<std::vector<Address>> resolve(const std::string& host, uint16_t port) {
   if (auto numeric = parse_numeric(host, port); !numeric.empty()) return numeric;
+
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* list = nullptr;
@@ -110,6 +111,7 @@ Result<std::vector<Address>> resolve(const std::string& host, uint16_t port) {
     return std::vector{parse_numeric("127.0.0.1", port)[0], parse_numeric("::1", port)[0]};
   }
   if (rc != 0) return fail(Errc::kResolve, "getaddrinfo", rc);
+
   std::vector<Address> out;
   for (const addrinfo* i = list; i != nullptr; i = i->ai_next) {
     Address a;
@@ -125,6 +127,7 @@ Result<std::vector<Address>> resolve(const std::string& host, uint16_t port) {
     }
   }
   ::freeaddrinfo(list);
+
   if (out.empty()) return fail(Errc::kResolve, "getaddrinfo");
   return out;
 }

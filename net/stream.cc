@@ -186,11 +186,13 @@ void Dial::Attempt::next_address() {
       errors.add({Errc::kIo, "socket", errno});
       continue;
     }
+
     configure_stream(fd.get(), a);
     if (::connect(fd.get(), a.get(), a.size) != 0 && errno != EINPROGRESS) {
       errors.add(error_of_connect(errno));
       continue;
     }
+
     watch.emplace(reactor, fd.release(), [] {}, [this] { on_connect_done(); });
     watch->arm_write();
     timer = reactor.after(timeout, [weak = weak_from_this()] {
@@ -203,12 +205,14 @@ void Dial::Attempt::next_address() {
     });
     return;
   }
+
   complete(std::unexpected(errors.most_informative()));
 }
 
 void Dial::Attempt::on_connect_done() {
   const auto self = shared_from_this();
   reactor.cancel(std::exchange(timer, 0));
+
   int e = 0;
   socklen_t size = sizeof e;
   ::getsockopt(watch->fd(), SOL_SOCKET, SO_ERROR, &e, &size);
@@ -217,6 +221,7 @@ void Dial::Attempt::on_connect_done() {
     watch.reset();
     return next_address();
   }
+
   const int fd = watch->release();
   watch.reset();
   const Address& to = addresses[address - 1];
@@ -231,6 +236,7 @@ void Dial::Attempt::on_connect_done() {
       me->next_address();
     });
   }
+
   handshake->start(fd, tls, {to, target.host},
                    [weak = weak_from_this(), loopback = to.loopback()](Result<SecuredSocket> socket) {
                      const auto me = weak.lock();

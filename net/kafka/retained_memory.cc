@@ -42,6 +42,7 @@ std::vector<RetainedMemory::Victim> RetainedMemory::choose_victims(const Reactor
     double score;
     size_t largest_from_here = 0;
   };
+
   MutexLock lock(mutex_);
   std::vector<Victim> victims;
   std::vector<Holder> holders;
@@ -58,11 +59,13 @@ std::vector<RetainedMemory::Victim> RetainedMemory::choose_victims(const Reactor
       total += bytes;
     }
   }
+
   std::ranges::stable_sort(holders, std::greater(), &Holder::score);
   size_t largest = 0;
   for (auto it = holders.rbegin(); it != holders.rend(); ++it) {
     it->largest_from_here = largest = std::max(largest, it->bytes);
   }
+
   // Freeing a quarter of the budget at once keeps these scans rare.
   const size_t target = total - largest > limit() ? limit() - limit() / 4 : limit();
   for (const Holder& holder : holders) {
@@ -72,6 +75,7 @@ std::vector<RetainedMemory::Victim> RetainedMemory::choose_victims(const Reactor
     victims.push_back(holder.account->owner_);
     total -= holder.bytes;
   }
+
   threshold_.store(limit() + largest, std::memory_order_relaxed);
   return victims;
 }

@@ -19,6 +19,7 @@ void SocketServer::Impl::accepted(int fd, const Address& peer, const PortPtr& po
     reactors[0]->after(wait, [rejected = std::make_shared<FileDescriptor>(fd)] {});
     return;
   }
+
   if (const auto limit = quota.try_acquire(ip, options.name, reactors[0]->now().mono)) {
     logger.info("Rejected connection from /{}, address already has the configured maximum of {} connections.", ip,
                 *limit);
@@ -26,6 +27,7 @@ void SocketServer::Impl::accepted(int fd, const Address& peer, const PortPtr& po
     update_listener_pause();
     return;
   }
+
   count.fetch_add(1);
   configure_stream(fd, peer, options.send_buffer_bytes);
   KafkaWorker& worker = *workers[next_worker++ % in_use.load(std::memory_order_relaxed)];

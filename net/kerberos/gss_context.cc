@@ -200,6 +200,7 @@ class ClientContext final : public MitContext {
       if (token.empty()) return kerberos_error("authenticate the server", 0, "it does not use Kerberos");
       return initiate("authenticate the server", token);
     }
+
     KZ_TRY(const Krb5Session session, Krb5Session::open());
     ServiceTickets& tickets = *tickets_;
     const sasl::KerberosLogin& login = tickets.login_;
@@ -209,15 +210,18 @@ class ClientContext final : public MitContext {
       // Any other error may be due to an expired ticket. A second attempt would wait for the same KDC again.
       if (first || first.error().code == KRB5_KDC_UNREACH) return first;
     }
+
     const sasl::KerberosService& service = tickets.service_;
     const std::string host = service_host(service, tickets.host_, session.canonicalizes_host_names());
     tickets.server_principal_ =
         fmt::format("{}/{}@{}", service.name, host, service.realm.empty() ? session.realm_of(host) : service.realm);
+
     if (login.use_cache) {
       const auto cached = session.check_cache(login);
       if (cached) return begin(login.cache);
       if (!login.use_keytab) return std::unexpected(cached.error());
     }
+
     const auto ahead = session.log_in(login, tickets.cache_);
     // A failure leaves the cache as it was, and the server may accept those tickets again.
     if (!ahead) return distrusted && tickets.usable_ ? begin(tickets.cache_) : std::unexpected(ahead.error());

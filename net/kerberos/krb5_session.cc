@@ -203,6 +203,7 @@ KerberosResult<std::shared_ptr<const OwnKeys>> Krb5Session::own_keys(const sasl:
     Krb5Keytab keytab;
     OwnKeys keys{};
   };
+
   krb5_context context = context_.get();
   const std::string name = keytab_name(login), action = "read the keytab " + name;
   const std::shared_ptr<Copy> copy(new Copy{*this, Krb5Keytab(context)});
@@ -212,6 +213,7 @@ KerberosResult<std::shared_ptr<const OwnKeys>> Krb5Session::own_keys(const sasl:
   Krb5Principal principal(context);
   KZ_RETURN_IF_ERROR(checked(action, krb5_kt_resolve(context, keys.keytab.c_str(), &copy->keytab.value)));
   KZ_RETURN_IF_ERROR(checked(action, krb5_kt_resolve(context, name.c_str(), &file.value)));
+
   KerberosResult<> found;
   if (login.principal != "*") {
     KZ_RETURN_IF_ERROR(checked("use the principal " + login.principal,
@@ -221,6 +223,7 @@ KerberosResult<std::shared_ptr<const OwnKeys>> Krb5Session::own_keys(const sasl:
     if (found) krb5_free_keytab_entry_contents(context, &entry);
     keys.other_case = !found;
   }
+
   krb5_kt_cursor cursor{};
   KZ_RETURN_IF_ERROR(checked(action, krb5_kt_start_seq_get(context, file.value, &cursor)));
   krb5_error_code code = 0;
@@ -236,6 +239,7 @@ KerberosResult<std::shared_ptr<const OwnKeys>> Krb5Session::own_keys(const sasl:
     krb5_free_keytab_entry_contents(context, &entry);
   }
   krb5_kt_end_seq_get(context, file.value, &cursor);
+
   KZ_RETURN_IF_ERROR(checked(action, code));
   KZ_RETURN_IF_ERROR(found);
   return std::shared_ptr<const OwnKeys>(copy, &keys);

@@ -105,6 +105,7 @@ Result<size_t> TlsTransport::receive(MutableBytes into) {
       have += n;
       continue;
     }
+
     const int why = SSL_get_error(ssl_, result);
     if (why == SSL_ERROR_WANT_READ && socket_.unread() > 0) {
       if (++control_messages < kControlMessagesPerRead) continue;
@@ -116,18 +117,21 @@ Result<size_t> TlsTransport::receive(MutableBytes into) {
       read_when_ = why == SSL_ERROR_WANT_READ ? Watch::When::kReadable : Watch::When::kWritable;
       return have;
     }
+
     // Responses can still be sent after the peer's close_notify, as they can after a TCP half-close.
     const Error e = why == SSL_ERROR_ZERO_RETURN ? kEndOfStream : error_of(why);
     read_when_ = Watch::When::kNow;
     if (have == 0) return std::unexpected(e);
     return have;  // the next call reports the error
   }
+
   read_when_ = Watch::When::kNow;
   return have;
 }
 
 Result<size_t> TlsTransport::send(std::span<const iovec> pieces, bool) {
   if (failed_) return std::unexpected(failure_);
+
   // Merge small pieces into one record, because each record costs 29 bytes and one encryption.
   static thread_local std::array<std::byte, kRecord> gathered;
   size_t sent = 0, at = 0, skip = 0;  // skip: bytes of pieces[at] already sent
@@ -137,6 +141,7 @@ Result<size_t> TlsTransport::send(std::span<const iovec> pieces, bool) {
       KZ_TRY(const size_t left, flush());
       if (left > 0) return sent;
     }
+
     const auto* data = static_cast<const std::byte*>(pieces[at].iov_base) + skip;
     size_t size = std::min(pieces[at].iov_len - skip, kRecord);
     if (size < kRecord && at + 1 < pieces.size()) {
@@ -149,6 +154,7 @@ Result<size_t> TlsTransport::send(std::span<const iovec> pieces, bool) {
       data = gathered.data();
     }
     if (size == 0) return sent;
+
     size_t n = 0;
     const int result = SSL_write_ex(ssl_, data, size, &n);
     if (result != 1) {
@@ -161,6 +167,7 @@ Result<size_t> TlsTransport::send(std::span<const iovec> pieces, bool) {
       if (why == SSL_ERROR_WANT_READ || why == SSL_ERROR_WANT_WRITE) return sent;
       return std::unexpected(error_of(why));
     }
+
     sent += n;
     for (; at < pieces.size() && n >= pieces[at].iov_len - skip; ++at, skip = 0) n -= pieces[at].iov_len - skip;
     skip += n;

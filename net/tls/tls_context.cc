@@ -68,11 +68,13 @@ auto load(const std::string& key, const tls::StoreSettings& store, Parse parse) 
     if (!read) return failure(fmt::format("the PEM text of {}: {}", key, read.error()));
     return read;
   }
+
   std::string type = store.type;
   if (type.empty()) type = tls::store_type(store.location);
   if (type.empty()) {
     return failed(fmt::format("the file extension is not .jks, .p12 or .pem; set {}.type", key));
   }
+
   std::string password = store.password;
   if (!store.password_path.empty()) {
     auto read = read_file(store.password_path);
@@ -80,6 +82,7 @@ auto load(const std::string& key, const tls::StoreSettings& store, Parse parse) 
     password = std::move(*read);
     while (password.ends_with('\n') || password.ends_with('\r')) password.pop_back();
   }
+
   const auto file = read_file(store.location);
   if (!file) return failed(file.error().text());
   auto read = parse(as_bytes(*file), type, password);
@@ -269,6 +272,7 @@ Fallible<void> TlsContext::set_protocols() {
   const auto unknown = [this](const char* key, const std::string& value) {
     return failure(fmt::format("{}{}={}: must be TLSv1.2 or TLSv1.3", settings_.prefix, key, value));
   };
+
   // As with Java's SSLContext, the protocol name only selects the default for the enabled protocols.
   const int protocol = version_of(settings_.protocol);
   const bool all = equals_ignore_case(settings_.protocol, "TLS") || equals_ignore_case(settings_.protocol, "SSL");
@@ -276,6 +280,7 @@ Fallible<void> TlsContext::set_protocols() {
   if (protocol == 0 && !all && !(listed && is_disabled_protocol(settings_.protocol))) {
     return unknown(settings_.names.protocol, settings_.protocol);
   }
+
   // A Java client configured for TLSv1.3 also supports TLSv1.2.
   int min_version = all || side_ == TlsSide::kClient ? TLS1_2_VERSION : protocol,
       max_version = all ? TLS1_3_VERSION : protocol;
@@ -291,6 +296,7 @@ Fallible<void> TlsContext::set_protocols() {
     max_version = std::max(max_version, version);
   }
   if (max_version == 0) return unknown(settings_.names.enabled_protocols, settings_.enabled_protocols[0]);
+
   SSL_CTX_set_min_proto_version(context_, min_version);
   SSL_CTX_set_max_proto_version(context_, max_version);
   return {};
@@ -311,6 +317,7 @@ Fallible<void> TlsContext::set_ciphers() {
     std::string& list = openssl_name.starts_with("TLS_") ? tls13_suites : tls12_suites;
     append_separated(list, ":", openssl_name);
   }
+
   if (settings_.cipher_suites.empty()) {
     tls12_suites = kDefaultCiphers;
     tls13_suites = kDefaultSuites;
@@ -319,6 +326,7 @@ Fallible<void> TlsContext::set_ciphers() {
     return failure(settings_.prefix + settings_.names.cipher_suites +
                    ": all listed cipher suites are obsolete and disabled, as in Java");
   }
+
   // As in Java, a protocol version is disabled if none of its cipher suites is listed.
   if (tls12_suites.empty()) SSL_CTX_set_min_proto_version(context_, TLS1_3_VERSION);
   if (tls13_suites.empty()) SSL_CTX_set_max_proto_version(context_, TLS1_2_VERSION);
@@ -327,6 +335,7 @@ Fallible<void> TlsContext::set_ciphers() {
                                settings_.prefix, settings_.names.cipher_suites,
                                tls12_suites.empty() ? "TLSv1.3" : "TLSv1.2", settings_.names.enabled_protocols));
   }
+
   SSL_CTX_set_ciphersuites(context_, tls13_suites.c_str());
   if (!tls12_suites.empty() && SSL_CTX_set_cipher_list(context_, tls12_suites.c_str()) != 1) {
     return failure(settings_.prefix + settings_.names.cipher_suites +
@@ -341,10 +350,12 @@ Fallible<void> TlsContext::set_key() {
     if (side_ == TlsSide::kClient) return {};
     return failure(name + ".location is not set: a TLS port needs a key and its certificate");
   }
+
   const auto parse = [this](Bytes content, std::string_view type, const std::string& password) {
     return tls::read_key_store(content, type, password, settings_.key_store.key_password);
   };
   KZ_TRY(KeyEntries keys, load(name, settings_.key_store, parse));
+
   const auto failed = [&](std::string_view why) {
     if (!settings_.key_store.pem.empty()) return failure(fmt::format("the PEM text of {}: {}", name, why));
     return failure(fmt::format("{}.location={}: {}", name, settings_.key_store.location, why));
@@ -355,6 +366,7 @@ Fallible<void> TlsContext::set_key() {
     key_store_logger().warn("{}; connecting without a client certificate", problem.error());
     return {};
   }
+
   // Iterate in reverse so that the first key of each type wins. A server picks the type from the client's algorithms.
   for (auto entry = keys.rbegin(); entry != keys.rend(); ++entry) {
     if (const auto used = use_key(context_, *entry); !used) return failed(used.error().text());
@@ -386,6 +398,7 @@ Fallible<void> TlsContext::set_trust() {
   const std::string name = own ? settings_.prefix + settings_.names.trust_store : "-Djavax.net.ssl.trustStore";
   const tls::StoreSettings store =
       own ? settings_.trust_store : jvm_defaults().with([](const tls::JvmDefaults& jvm) { return jvm.trust_store; });
+
   if (!store.given()) {
     assert_may_block("the system's CAs");
     SSL_CTX_set_default_verify_paths(context_);  // the system's CAs, in place of Java's cacerts
@@ -402,6 +415,7 @@ Fallible<void> TlsContext::set_trust() {
     X509_STORE_set_flags(trusted, X509_V_FLAG_PARTIAL_CHAIN);
   }
   tls::use_java_path_building(SSL_CTX_get_cert_store(context_));
+
   int mode = SSL_VERIFY_PEER;
   if (side_ == TlsSide::kServer) {
     if (settings_.client_auth == tls::ClientAuth::kNone) mode = SSL_VERIFY_NONE;

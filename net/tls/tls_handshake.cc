@@ -244,11 +244,13 @@ void TlsHandshakes::verify_hostname(Attempt& attempt) {
   X509* const certificate = attempt.tls->peer_certificate();
   const bool client = attempt.config.context->side() == TlsSide::kClient;
   if (!certificate || !(client ? settings.verify_server_name : settings.verify_client_name)) return end(attempt.id, {});
+
   const std::string& host = attempt.peer.host;
   if (!host.empty() && matches_host(attempt.config, certificate, host)) return end(attempt.id, {});
   static constexpr const char* kHostMismatch = "the certificate does not match the host name";
   if (settings.strict_host_name_check) return end(attempt.id, fail(kTlsRejected, kHostMismatch));
   if (matches_host(attempt.config, certificate, attempt.peer.address.ip())) return end(attempt.id, {});
+
   const bool has_name = !host.empty() && parse_numeric(host, 0).empty();
   if (has_name || !settings.reverse_dns_lookup) return end(attempt.id, fail(kTlsRejected, kHostMismatch));
   const auto on_name = [this, weak = attempt.weak_from_this()](const std::string& name) {
@@ -264,6 +266,7 @@ void TlsHandshakes::verify_hostname(Attempt& attempt) {
       end(a->id, named ? Status() : fail(kTlsRejected, kHostMismatch));
     });
   };
+
   try {
     // A reverse lookup can be slow, so it gets its own thread. Only peers with a trusted certificate get this far.
     std::thread([on_name, address = attempt.peer.address] { on_name(reverse_lookup(address)); }).detach();

@@ -50,6 +50,7 @@ Status AddressListeners::bind_missing() {
   resolving_ = false;
   for (const HostPort& a : addresses_) {
     if (listeners_.contains(a)) continue;
+
     // listen_socket() would block for a name that has no address yet.
     const auto last = last_lookup(a.host, a.port);
     Result<FileDescriptor> fd = fail(Errc::kResolve, "no address");
@@ -63,11 +64,13 @@ Status AddressListeners::bind_missing() {
       }
       continue;
     }
+
     if (logged_failures_.erase(a) > 0) kLog.info("Listening on {}", a.text());
     auto& listener = listeners_[a];
     listener = std::make_unique<Listener>(reactor_, fd->release(), on_accept_, Listener::Kind::kServers);
     listener->start();
   }
+
   if (listeners_.empty()) return failure;
   if (listeners_.size() < addresses_.size()) {
     retry_ = reactor_.after(kBindRetry, [this] {

@@ -132,6 +132,7 @@ void LearnerLink::Impl::bytes(ConnId id, Bytes data) {
       all = all.sub(static_cast<size_t>(used));
       continue;
     }
+
     auto parsed = zab::parse_packet(all, options.packet_max);
     if (!parsed) {
       const bool tls = !it->second.stream->tls() && begins_tls(all.bytes());
@@ -145,6 +146,7 @@ void LearnerLink::Impl::bytes(ConnId id, Bytes data) {
       it->second.size_min = parsed->size_min;
       return;
     }
+
     all = all.sub(parsed->consumed);
     handler.on_quorum_packet(id, std::move(*parsed->packet));
   }

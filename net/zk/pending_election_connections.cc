@@ -46,9 +46,11 @@ void PendingElectionConnections::bytes(uint64_t key, Bytes bytes) {
   it->second.in.append(as_text(bytes));
   const auto parsed = election::parse_initial_message(as_bytes(it->second.in));
   if (parsed && parsed->consumed == 0) return;
+
   PendingConnection pending = std::move(it->second);
   pending_.erase(it);
   reactor_.cancel(pending.timer);
+
   const bool tls = !pending.stream->tls() && begins_tls(as_bytes(pending.in));
   if (!parsed || tls) {
     // Log a TLS mismatch only once per address. The peer keeps retrying, and our setting cannot change at runtime.
@@ -61,6 +63,7 @@ void PendingElectionConnections::bytes(uint64_t key, Bytes bytes) {
     reactor_.post([stream = pending.stream] { stream->close(); });
     return;
   }
+
   pending.in.erase(0, parsed->consumed);
   if (!options_.sasl.accepting()) {
     return on_identified_(pending.ip, parsed->initial_message, std::move(pending.stream), std::move(pending.in));

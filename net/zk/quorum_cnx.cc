@@ -106,6 +106,7 @@ void QuorumCnx::Impl::on_accepted(const std::string& ip, const election::Initial
     }
     return reject();
   }
+
   auto it = peers.find(sid);
   if (it == peers.end()) {
     if (peers.size() >= kNonMembersMax + 256) return reject();
@@ -119,6 +120,7 @@ void QuorumCnx::Impl::on_accepted(const std::string& ip, const election::Initial
     for (const HostPort& a : election::addresses_of(initial_message)) it->second.addresses.push_back({a.host, a.port});
     it->second.address_text = initial_message.addresses[0];
   }
+
   Peer& peer = it->second;
   if (sid < options.self) {
     // The server with the larger ID opens the connection. This attempt shows that the peer has none, so replace ours.
@@ -132,6 +134,7 @@ void QuorumCnx::Impl::on_accepted(const std::string& ip, const election::Initial
     dial(peer);
     return;
   }
+
   // The peer may have restarted with a new address, which we need if it becomes the leader.
   if (peer.member) {
     for (const Dial::Target& address : peer.addresses) prefetch_address(address.host);
@@ -161,12 +164,14 @@ void QuorumCnx::Impl::on_dial_done(ServerId id, Result<std::shared_ptr<Stream>> 
     handler.on_peer_unreachable(id);
     return;
   }
+
   (*result)->keep_alive(options.keep_alive);
   election::InitialMessage initial_message;
   initial_message.sid = options.self;
   for (const auto& a : own.addresses) initial_message.addresses.push_back(a.election.text());
   (*result)->send(Chain(encode(initial_message, options.multi_address)));
   if (!options.sasl.connecting()) return on_handshake_done(id, std::move(*result), {});
+
   peer.authenticating = true;
   handshakes.begin(*result, options.sasl.learner(peer.addresses.at(0).host), {}, options.handshake_timeout,
                    [this, id, stream = *result](Fallible<std::string> remainder) {
@@ -215,11 +220,13 @@ void QuorumCnx::Impl::adopt(Peer& peer, std::shared_ptr<Stream> stream, std::str
   peer.stream = std::move(stream);
   peer.in = std::move(remainder);
   peer.received_data = false;
+
   const ServerId id = peer.id;
   Stream* raw = peer.stream.get();
   // Without this limit, TCP would keep retransmitting through a network partition at intervals of up to two minutes,
   // which delays recovery after the partition heals.
   raw->set_unacknowledged_timeout(options.stagger > Duration{} ? options.stagger : options.connect_timeout);
+
   const auto write_queued = [this, id] {
     Peer& p = peers.at(id);
     if (p.queued) {
@@ -232,6 +239,7 @@ void QuorumCnx::Impl::adopt(Peer& peer, std::shared_ptr<Stream> stream, std::str
                if (const auto self = weak.lock()) lost(id, raw, why);
              },
              write_queued);
+
   handler.on_peer_reachable(id);
   if (peer.queued) {
     const Slice message = *std::exchange(peer.queued, std::nullopt);
@@ -277,6 +285,7 @@ void QuorumCnx::Impl::parse(ServerId id) {
   peer.received_data = true;
   if (std::exchange(peer.problem, Problem::kNone) != Problem::kNone)
     logger().info("Connected to server {} at {}", peer.id, peer.address_text);
+
   const auto stream = peer.stream;
   size_t at = 0;
   while (peer.stream == stream && stream && !stream->closed() && peer.in.size() - at >= 4) {
@@ -289,6 +298,7 @@ void QuorumCnx::Impl::parse(ServerId id) {
       lost(id, stream.get(), {Errc::kMalformed, "length", length});
       return;
     }
+
     if (head.size() < 4 + static_cast<size_t>(length)) break;
     auto notification = election::decode_notification(head.subspan(4, static_cast<size_t>(length)));
     at += 4 + static_cast<size_t>(length);

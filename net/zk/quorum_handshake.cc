@@ -69,6 +69,7 @@ void SaslHandshakes::begin(std::shared_ptr<Stream> stream, QuorumSaslSide side, 
     const auto last = running_.extract(key);  // keeps the handshake alive until this callback returns
     done(std::move(result));
   };
+
   const std::weak_ptr weak = handshake;
   handshake->timer = reactor_.after(limit, [weak] {
     if (const auto self = weak.lock()) self->end(failure("timed out waiting for a response"));
@@ -83,6 +84,7 @@ void SaslHandshakes::begin(std::shared_ptr<Stream> stream, QuorumSaslSide side, 
       [weak](Error) {
         if (const auto self = weak.lock()) self->end(failure("the peer closed the connection"));
       });
+
   if (side.gssapi) {
     handshake->gssapi = side.gssapi(reactor_, [weak](sasl::GssapiStep step) {
       const auto self = weak.lock();
@@ -91,6 +93,7 @@ void SaslHandshakes::begin(std::shared_ptr<Stream> stream, QuorumSaslSide side, 
       self->advance();
     });
   }
+
   handshake->execute(handshake->auth.begin());
   // Post, because `done` must not be called from inside begin().
   if (!handshake->in.empty()) {

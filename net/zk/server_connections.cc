@@ -83,6 +83,7 @@ class ZkConnection final : public Connection {
     if (const auto owner = owner_.lock()) owner->handler.on_frame(id(), std::move(frame));
     wait_for_audit_log(audited);
   }
+
   void wait_for_audit_log(bool audited) {
     if (closed() || !AuditBacklog::delays_client(audited)) return resume(kYield);
     pause(kYield);
@@ -93,6 +94,7 @@ class ZkConnection final : public Connection {
       if (const auto self = weak.lock()) static_cast<ZkConnection&>(*self).wait_for_audit_log(audited);
     });
   }
+
   void on_starved() override {
     const auto owner = owner_.lock();
     if (!owner) return;
@@ -101,9 +103,11 @@ class ZkConnection final : public Connection {
     }
     owner->close_stalled();
   }
+
   void on_four_letter_word(std::string word, std::string args) override {
     if (const auto owner = owner_.lock()) owner->handler.on_four_letter(id(), word, args);
   }
+
   void on_closed(Error why, std::string first_bytes) override {
     const auto owner = owner_.lock();
     if (!owner || !owner->find(id())) return;
@@ -119,6 +123,7 @@ class ZkConnection final : public Connection {
     owner->unregister(id());
     owner->handler.on_closed(id(), why);
   }
+
   std::weak_ptr<ZkServerConnections::Impl> owner_;
 };
 
@@ -174,6 +179,7 @@ void ZkServerConnections::Impl::accepted(int fd, const Address& peer, const ZkLi
   FileDescriptor client(fd);  // closes a rejected connection
   const std::string ip = peer.ip();
   int32_t& count = per_ip[ip];
+
   if (options.max_total > 0 && open.size() + handshakes.size() >= static_cast<size_t>(options.max_total)) {
     ++counts.rejected;
     client_port_log().error("Error while accepting connection: Too many connections max allowed is {}",
@@ -192,6 +198,7 @@ void ZkServerConnections::Impl::accepted(int fd, const Address& peer, const ZkLi
     if (count == 0) per_ip.erase(ip);
     return;
   }
+
   ++count;
   configure_stream(fd, peer);
   set_keep_alive(fd, options.keep_alive);
