@@ -136,6 +136,7 @@ DataDirResult<DataDir::Recovery> DataDir::recover(kz::zk::Database& database) {
   using std::chrono::duration_cast, std::chrono::milliseconds;
   recovery.snapshot_ms = duration_cast<milliseconds>(loaded - start).count();
   recovery.txns_ms = duration_cast<milliseconds>(std::chrono::steady_clock::now() - loaded).count();
+
   if (!found && recovery.txns > 0 && !options_.trust_empty_snapshot) {
     return data_failure(
         {Errc::kCorrupt, "no snapshot", 0},
@@ -143,6 +144,7 @@ DataDirResult<DataDir::Recovery> DataDir::recover(kz::zk::Database& database) {
         "only after an upgrade from 3.4 start once with snapshot.trust.empty=true",
         snapshot_dir_, log_dir_);
   }
+
   recovery.last_zxid = database.last_zxid();
   if (initialize) recovery.missing_after.reset();
   if (found && options_.log.force_sync) {
@@ -152,11 +154,13 @@ DataDirResult<DataDir::Recovery> DataDir::recover(kz::zk::Database& database) {
       return data_failure(done.error(), "Cannot sync {} and {}: {}", snapshot_dir_, log_dir_, error_text(done.error()));
   }
   if (found) return recovery;
+
   if (recovery.txns == 0 && !initialize && !options_.create_database) {
     logger_.warn("Unexpected empty data tree, setting zxid to -1");
     recovery.last_zxid = -1;
     return recovery;
   }
+
   const auto written = write_snapshot(fs_, snapshot_dir_, database.tree, database.sessions, options_.compression);
   if (!written)
     return data_failure(written.error(), "Cannot write the first snapshot to {}: {}", snapshot_dir_,
@@ -180,10 +184,12 @@ DataDirResult<bool> DataDir::read_newest_snapshot(kz::zk::Database& database, Re
         KZ_RETURN_IF_ERROR(remove_file(snapshot_dir_ + "/" + name));
     }
   }
+
   const auto files = list_by_zxid(fs_, snapshot_dir_, kSnapshotPrefix);
   if (!files)
     return directory_failure(files.error(),
                              fmt::format("Cannot list {}: {}", snapshot_dir_, error_text(files.error())));
+
   int tried = 0;
   unreadable_.clear();
   // A snapshot that may be intact is skipped only if an older one loads and the log covers the difference (see
@@ -197,6 +203,7 @@ DataDirResult<bool> DataDir::read_newest_snapshot(kz::zk::Database& database, Re
                               path, error_text(error));
       return begins_epoch(it->zxid) ? all_read : DataDirResult<void>();
     };
+
     const auto complete = looks_complete(fs_, path);
     if (!complete) KZ_RETURN_IF_ERROR(skip_snapshot(complete.error()));
     unreadable_.insert(it->zxid);
@@ -204,6 +211,7 @@ DataDirResult<bool> DataDir::read_newest_snapshot(kz::zk::Database& database, Re
       logger_.warn("Invalid snapshot {}: {}", path, complete ? "it has no valid end" : error_text(complete.error()));
       continue;
     }
+
     ++tried;
     logger_.info("Reading snapshot {}", path);
     database.sessions.clear();
@@ -219,6 +227,7 @@ DataDirResult<bool> DataDir::read_newest_snapshot(kz::zk::Database& database, Re
                  read.error().detail);
     KZ_RETURN_IF_ERROR(skip_snapshot(read.error()));
   }
+
   KZ_RETURN_IF_ERROR(all_read);
   if (tried == 0) return false;
   return data_failure(
@@ -236,6 +245,7 @@ DataDirResult<void> DataDir::replay(kz::zk::Database& database, Recovery& recove
   if (!reader)
     return data_failure(reader.error(), "Cannot read the transaction logs in {}: {}", log_dir_,
                         error_text(reader.error()));
+
   while (true) {
     auto next = reader->next();
     if (!next) {
@@ -247,6 +257,7 @@ DataDirResult<void> DataDir::replay(kz::zk::Database& database, Recovery& recove
                           remedy(*reader, reader->path() == last_path ? last : 0));
     }
     if (!*next) break;
+
     const auto& txn = **next;
     const bool same_epoch = (txn.zxid >> 32) == (last >> 32);
     if (txn.zxid <= last) {
@@ -257,6 +268,7 @@ DataDirResult<void> DataDir::replay(kz::zk::Database& database, Recovery& recove
       // Tests may set the first zxid of an epoch.
       if (!begins_epoch(last) && !recovery.missing_after) recovery.missing_after = last;
     }
+
     last = std::max(last, txn.zxid);
     last_path = reader->path();
     last_end = txn.position + kEntryOverhead + std::ssize(txn.payload.bytes());
@@ -267,6 +279,7 @@ DataDirResult<void> DataDir::replay(kz::zk::Database& database, Recovery& recove
                           error_text(applied.error()));
     ++recovery.txns;
   }
+
   // A local snapshot is named after a logged transaction or the start of an epoch. The content of a snapshot received
   // from a leader is in no log, so an older snapshot plus the log would miss transactions.
   std::erase_if(unreadable_, begins_epoch);
@@ -277,20 +290,24 @@ DataDirResult<void> DataDir::replay(kz::zk::Database& database, Recovery& recove
         "backup, or, in an ensemble, move {} away so that the leader sends a new snapshot",
         snapshot_dir_, hex(*unreadable_.rbegin()), snapshot_dir_);
   }
+
   recovery.txn_bytes = reader->bytes();
   if (database.digest_mismatches > 0)
     logger_.warn("Digests of {} transactions do not match the tree", database.digest_mismatches);
+
   if (!last_path.empty() && options_.log.force_sync) {
     // The server is about to rely on these transactions, so they must be durable.
     if (const Status done = make_durable(fs_, last_path, last_end); !done)
       return data_failure(done.error(), "Cannot sync {}: {}", last_path, error_text(done.error()));
   }
+
   const TxnLogReader::Tail& tail = reader->tail();
   for (const auto& file : tail.unwritten) {
     logger_.warn("Removing transaction log {}: it has no header, as after a crash before its first sync", file);
     KZ_RETURN_IF_ERROR(repair_tail(file, kLogHeaderSize, Keep::kAlways));
     KZ_RETURN_IF_ERROR(remove_file(file));
   }
+
   if (tail.torn.empty()) return {};
   logger_.warn("Transaction log {} ends in an interrupted write: truncating at byte {}", tail.torn, tail.torn_at);
   if (tail.torn_txns) {

@@ -165,6 +165,7 @@ Status read_snapshot(FileSystem& fs, const std::string& path, kz::zk::DataTree& 
   KZ_TRY(auto file, fs.open(path, OpenMode::kRead));
   const auto codec = decompressor(compression_of_name(path));
   kz::zk::SnapshotReader reader(tree, sessions);
+
   std::string in(kChunkBytes, '\0');
   std::string out;
   for (int64_t position = 0;;) {
@@ -179,6 +180,7 @@ Status read_snapshot(FileSystem& fs, const std::string& path, kz::zk::DataTree& 
     }
     KZ_RETURN_IF_ERROR(reader.feed(bytes));
   }
+
   if (codec) {
     out.clear();
     KZ_RETURN_IF_ERROR(codec->finish(out));

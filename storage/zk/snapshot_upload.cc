@@ -60,6 +60,7 @@ Status SnapshotUpload::feed(kz::zk::SnapshotReader& reader) {
     if (std::ssize(reader.surplus()) <= limits_.record_bytes_max) return {};
     return fail(Errc::kTooLarge, "A znode or an ACL", limits_.record_bytes_max);
   };
+
   std::string plain;
   for (; !chunks_.empty(); chunks_.pop_front()) {
     const std::string_view chunk = chunks_.front();
@@ -70,6 +71,7 @@ Status SnapshotUpload::feed(kz::zk::SnapshotReader& reader) {
       KZ_RETURN_IF_ERROR(parse(plain));
     }
   }
+
   if (codec) {
     plain.clear();
     KZ_RETURN_IF_ERROR(codec->finish(plain));

@@ -52,11 +52,13 @@ Status TxnLog::append(std::span<const LogRecord> batch) {
   if (failed_) return fail(Errc::kIo, "transaction log is unusable after an earlier error");
   if (batch.empty()) return {};
   KZ_ASSERT(buffer_.size() == 0);
+
   failed_ = true;
   if (const Status ready = append_to_file(batch.front().zxid); !ready) {
     failed_ = ready.error().code != Errc::kTooManyOpenFiles;
     return ready;
   }
+
   KZ_ASSERT_MSG(position_ + std::ssize(buffer_.bytes()) >= kLogHeaderSize, "entries follow the file header");
   for (const auto& record : batch) {
     buffer_.u64(adler32(record.payload));
@@ -64,6 +66,7 @@ Status TxnLog::append(std::span<const LogRecord> batch) {
     buffer_.raw(record.payload);
     buffer_.u8('B');
   }
+
   const int64_t end = position_ + std::ssize(buffer_.bytes());
   if (options_.preallocate_bytes > 0 && end + kPaddingReserve >= size_) {
     size_ += options_.preallocate_bytes;
@@ -71,6 +74,7 @@ Status TxnLog::append(std::span<const LogRecord> batch) {
     KZ_RETURN_IF_ERROR(file_->truncate(size_));
   }
   KZ_ASSERT(options_.preallocate_bytes <= 0 || end <= size_);
+
   dirty_ = true;
   KZ_RETURN_IF_ERROR(file_->pwrite(buffer_.bytes(), position_));
   position_ = end;

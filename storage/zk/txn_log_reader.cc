@@ -100,12 +100,14 @@ Result<LogEntry> LogFileReader::next() {
   LogEntry entry;
   entry.position = position_;
   if (header_ != Header::kValid || position_ >= size_) return entry;
+
   entry.kind = LogEntry::Kind::kTorn;
   if (size_ - position_ < 12) {
     KZ_TRY(const Slice rest, bytes(position_, size_ - position_));
     if (all_zero(rest)) entry.kind = LogEntry::Kind::kEnd;
     return entry;
   }
+
   KZ_TRY(const Slice head, bytes(position_, 12));
   Reader r(head);
   entry.checksum = r.u64();
@@ -116,6 +118,7 @@ Result<LogEntry> LogFileReader::next() {
     return entry;
   }
   if (length < 0 || length > size_ - position_ - kEntryOverhead) return entry;
+
   KZ_TRY(const Slice whole, bytes(position_, length + kEntryOverhead));
   const Slice payload = whole.sub(12, static_cast<size_t>(length));
   // A payload shorter than a transaction header is invalid even if its checksum matches.
@@ -130,6 +133,7 @@ Result<LogEntry> LogFileReader::next() {
   } else {
     entry.kind = has_zeroed_sectors(whole, position_) ? LogEntry::Kind::kSectorsLost : LogEntry::Kind::kBadChecksum;
   }
+
   entry.payload = payload;
   position_ += length + kEntryOverhead;
   KZ_ASSERT(position_ <= size_);
@@ -208,6 +212,7 @@ Result<std::optional<TxnLogReader::Txn>> TxnLogReader::next() {
       path_ = files_[next_file_++];
       KZ_TRY(current_, LogFileReader::open(*fs_, path_));
     }
+
     KZ_TRY(LogEntry entry, current_->next());
     wrong_end_mark_ = entry.kind == LogEntry::Kind::kBadMark;
     const bool last_file = next_file_ == files_.size();
