@@ -149,6 +149,7 @@ bool KafkaClient::no_broker_reachable() {
 Stall KafkaClient::explain(const Wait& wait) {
   Stall out{wait.goal, now() - wait.since, {}, {}};
   if (!has_metadata_) try_all_bootstrap_servers();
+
   const bool coordinator = wait.node >= 0 && cluster_.nodes.contains(coordinator_of(wait.node));
   const BrokerId broker = coordinator ? coordinator_of(wait.node) : wait.node;
   const bool registered = cluster_.nodes.contains(broker);
@@ -159,6 +160,7 @@ Stall KafkaClient::explain(const Wait& wait) {
     for (size_t i = 0; i < config_.bootstrap.size(); ++i) states.push_back(connections_.state(bootstrap_id(i)));
     for (const auto& [id, node] : cluster_.nodes) states.push_back(connections_.state(id));
   }
+
   const auto usable = std::ranges::find_if(states, [](const auto& state) { return state.open && !state.failure; });
   if (usable == states.end() &&
       std::ranges::any_of(states, [](const auto& state) { return state.failure.has_value(); })) {
@@ -173,6 +175,7 @@ Stall KafkaClient::explain(const Wait& wait) {
     out.hopeless = out.hopeless && (registered ? wrong_name || no_broker_reachable() : all_failed);
     return out;
   }
+
   std::string peer = usable == states.end() ? "" : usable->address.text();
   if (wait.node < 0 && connections_.knows(wait.node)) peer = connections_.state(wait.node).address.text();
   if (registered) peer = "broker " + std::to_string(broker) + " at " + states.front().address.text();
@@ -181,6 +184,7 @@ Stall KafkaClient::explain(const Wait& wait) {
     out.remedy = "if this lasts, see the broker's log and `kz doctor`";
     return out;
   }
+
   explain_error(wait, cluster_, peer, out);
   const bool restarting =
       wait.error == kafka::ErrorCode::kBrokerNotAvailable && connections_.state(wait.node).responded;
@@ -229,6 +233,7 @@ void KafkaClient::pump_metadata() {
       pump_metadata();
     });
   };
+
   const TimePoint stale_at = metadata_at_ + ms(config_.metadata_max_age_ms);
   if (!metadata_wanted_ && (updates_ == 0 || at < stale_at)) {
     if (updates_ > 0) later(stale_at);
@@ -237,9 +242,11 @@ void KafkaClient::pump_metadata() {
   if (at < metadata_not_before_) return later(metadata_not_before_);
   const BrokerId id = pick_node();
   if (id == kNoNode) return later(at + ms(config_.reconnect_backoff_ms));
+
   metadata_running_ = true;
   metadata_wanted_ = false;
   metadata_changed_ = false;
+
   auto make = [this](int16_t version) {
     kafka::MetadataRequest request;
     metadata_correlation_ = connections_.next_correlation_id();
@@ -255,6 +262,7 @@ void KafkaClient::pump_metadata() {
     }
     return request;
   };
+
   send_versioned<kafka::MetadataRequest, kafka::MetadataResponse>(
       id, std::move(make), SendOptions{.min_version = 1},
       [this](Result<kafka::MetadataResponse> response, int16_t) { on_metadata(std::move(response)); });

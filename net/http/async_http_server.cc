@@ -236,10 +236,12 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
       parser_->body_limit(server_.limits.stream_bodies ? UINT64_MAX : server_.limits.body_bytes);
       request_start_ = now();
     }
+
     boost::beast::error_code error;
     const size_t used = parser_->put(boost::asio::buffer(unparsed_), error);
     unparsed_.erase(0, used);
     if (error == http::error::need_more) return false;
+
     if (!error && !streaming_ && has_unknown_coding()) error = http::error::bad_transfer_encoding;
     if (error && streaming_) {
       close(true);
@@ -251,14 +253,17 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
       HttpExchange(weak_from_this(), HttpMessage()).respond_with_error_page(status);
       return false;
     }
+
     if (streaming_) {
       pass_body_piece();
       return used > 0;
     }
+
     // Beast adds the trailer's fields to the header's, but a proxy does not filter them.
     if (parser_->is_header_done() && !incomplete_) incomplete_ = with_header_fields();
     streaming_ = server_.limits.stream_bodies && parser_->is_header_done() && !parser_->is_done();
     if (!streaming_ && !parser_->is_done()) return used > 0;
+
     exchange_ = std::make_shared<HttpExchange>(weak_from_this(), take_request());
     server_.handler(std::shared_ptr(exchange_));
     return true;
