@@ -8,7 +8,7 @@
 // X(kind, member, "key", default or nullptr, constraint, dynamic, implemented, "documentation")
 #define KZ_BROKER_CONFIG_TABLE(X) \
   X(StringOrNull, advertised_listeners, "advertised.listeners", nullptr, Constraint::none(), kPerBroker, true, "Addresses that clients and other brokers use to reach this broker; defaults to listeners") \
-  X(ClassOrNull, alter_config_policy_class_name, "alter.config.policy.class.name", nullptr, Constraint::none(), kReadOnly, true, "Plugin validating config changes") \
+  X(ClassOrNull, alter_config_policy_class_name, "alter.config.policy.class.name", nullptr, Constraint::none(), kReadOnly, true, "Java class that validates configuration changes; kz does not start if it is set") \
   X(Int, alter_log_dirs_replication_quota_window_num, "alter.log.dirs.replication.quota.window.num", "11", Constraint::at_least(1), kReadOnly, true, "Samples for log-dir move quotas") \
   X(Int, alter_log_dirs_replication_quota_window_size_seconds, "alter.log.dirs.replication.quota.window.size.seconds", "1", Constraint::at_least(1), kReadOnly, true, "Sample length of log-dir move quotas") \
   X(String, authorizer_class_name, "authorizer.class.name", "", Constraint::none(), kReadOnly, true, "Authorizer to use: kafka.security.authorizer.AclAuthorizer enforces the ACLs of `kz acls`; if empty, all requests are allowed") \
@@ -26,7 +26,7 @@
   X(Int, compression_zstd_level, "compression.zstd.level", "3", Constraint::between(-131072, 22), kClusterWide, true, "Compression level if compression.type is zstd") \
   X(Int, connection_failed_authentication_delay_ms, "connection.failed.authentication.delay.ms", "100", Constraint::at_least(0), kReadOnly, true, "Delay before closing after failed authentication") \
   X(Long, connections_max_idle_ms, "connections.max.idle.ms", "600000", Constraint::none(), kReadOnly, true, "Close connections idle this long") \
-  X(Long, connections_max_reauth_ms, "connections.max.reauth.ms", "0", Constraint::none(), kReadOnly, true, "SASL session lifetime; 0 disables re-authentication") \
+  X(Long, connections_max_reauth_ms, "connections.max.reauth.ms", "0", Constraint::none(), kReadOnly, true, "Time after which a SASL client must authenticate again; with 0, a session ends only when its token expires") \
   X(StringOrNull, control_plane_listener_name, "control.plane.listener.name", nullptr, Constraint::none(), kReadOnly, true, "Dedicated listener for controller-to-broker requests") \
   X(Boolean, controlled_shutdown_enable, "controlled.shutdown.enable", "true", Constraint::none(), kReadOnly, true, "Whether the broker transfers its partition leaderships before it shuts down") \
   X(Int, controlled_shutdown_max_retries, "controlled.shutdown.max.retries", "3", Constraint::none(), kReadOnly, true, "Attempts to migrate leaders before exit") \
@@ -34,7 +34,7 @@
   X(Int, controller_quota_window_num, "controller.quota.window.num", "11", Constraint::at_least(1), kReadOnly, true, "Samples for controller mutation quotas") \
   X(Int, controller_quota_window_size_seconds, "controller.quota.window.size.seconds", "1", Constraint::at_least(1), kReadOnly, true, "Sample length of controller mutation quotas") \
   X(Int, controller_socket_timeout_ms, "controller.socket.timeout.ms", "30000", Constraint::none(), kReadOnly, true, "Controller-to-broker channel timeout") \
-  X(ClassOrNull, create_topic_policy_class_name, "create.topic.policy.class.name", nullptr, Constraint::none(), kReadOnly, true, "Plugin validating topic creation") \
+  X(ClassOrNull, create_topic_policy_class_name, "create.topic.policy.class.name", nullptr, Constraint::none(), kReadOnly, true, "Java class that validates new topics; kz does not start if it is set") \
   X(Int, default_replication_factor, "default.replication.factor", "1", Constraint::none(), kReadOnly, true, "Replication factor of topics that are created without one") \
   X(Long, delegation_token_expiry_check_interval_ms, "delegation.token.expiry.check.interval.ms", "3600000", Constraint::at_least(1), kReadOnly, true, "How often controller removes expired tokens") \
   X(Long, delegation_token_expiry_time_ms, "delegation.token.expiry.time.ms", "86400000", Constraint::at_least(1), kReadOnly, true, "Token validity between renewals") \
@@ -152,7 +152,7 @@
   X(StringOrNull, password_encoder_keyfactory_algorithm, "password.encoder.keyfactory.algorithm", nullptr, Constraint::none(), kReadOnly, true, "Key derivation algorithm for dynamic passwords; defaults to PBKDF2WithHmacSHA512") \
   X(PasswordOrNull, password_encoder_old_secret, "password.encoder.old.secret", nullptr, Constraint::none(), kReadOnly, true, "Previous password.encoder.secret; passwords are re-encrypted with the new secret at startup") \
   X(PasswordOrNull, password_encoder_secret, "password.encoder.secret", nullptr, Constraint::none(), kReadOnly, true, "Secret encrypting dynamic password configs in ZK") \
-  X(Class, principal_builder_class, "principal.builder.class", "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder", Constraint::none(), kPerBroker, true, "Plugin deriving principal from TLS/SASL session") \
+  X(Class, principal_builder_class, "principal.builder.class", "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder", Constraint::none(), kPerBroker, true, "Java class that derives the principal of a connection; kz accepts only the Kafka classes that it has built in") \
   X(Int, producer_id_expiration_check_interval_ms, "producer.id.expiration.check.interval.ms", "600000", Constraint::at_least(1), kReadOnly, true, "Internal: how often producer-state expiry runs") \
   X(Int, producer_id_expiration_ms, "producer.id.expiration.ms", "86400000", Constraint::at_least(1), kClusterWide, true, "Idle producer-state lifetime per partition (added 3.4)") \
   X(Int, producer_purgatory_purge_interval_requests, "producer.purgatory.purge.interval.requests", "1000", Constraint::none(), kReadOnly, false, "Completed entries before produce purgatory purge") \
@@ -176,17 +176,17 @@
   X(Int, replication_quota_window_size_seconds, "replication.quota.window.size.seconds", "1", Constraint::at_least(1), kReadOnly, true, "Sample length of replication quotas") \
   X(Int, request_timeout_ms, "request.timeout.ms", "30000", Constraint::none(), kReadOnly, true, "Timeout for broker-issued client requests") \
   X(Int, reserved_broker_max_id, "reserved.broker.max.id", "1000", Constraint::at_least(0), kReadOnly, true, "Generated ids start above this; explicit ids must not exceed") \
-  X(ClassOrNull, sasl_client_callback_handler_class, "sasl.client.callback.handler.class", nullptr, Constraint::none(), kReadOnly, true, "Client callback plugin") \
+  X(ClassOrNull, sasl_client_callback_handler_class, "sasl.client.callback.handler.class", nullptr, Constraint::none(), kReadOnly, true, "Java class that handles SASL client callbacks; kz accepts only the Kafka classes that it has built in") \
   X(List, sasl_enabled_mechanisms, "sasl.enabled.mechanisms", "GSSAPI", Constraint::none(), kPerBroker, true, "Mechanisms offered to clients") \
   X(PasswordOrNull, sasl_jaas_config, "sasl.jaas.config", nullptr, Constraint::none(), kPerBroker, true, "JAAS login configuration; on brokers, prefix the key with listener.name.LISTENER.MECHANISM.") \
   X(String, sasl_kerberos_kinit_cmd, "sasl.kerberos.kinit.cmd", "/usr/bin/kinit", Constraint::none(), kPerBroker, false, "kinit path") \
-  X(Long, sasl_kerberos_min_time_before_relogin, "sasl.kerberos.min.time.before.relogin", "60000", Constraint::none(), kPerBroker, false, "Minimum pause between kinit runs") \
+  X(Long, sasl_kerberos_min_time_before_relogin, "sasl.kerberos.min.time.before.relogin", "60000", Constraint::none(), kPerBroker, false, "Minimum time between two attempts to refresh a Kerberos login") \
   X(List, sasl_kerberos_principal_to_local_rules, "sasl.kerberos.principal.to.local.rules", "DEFAULT", Constraint::none(), kPerBroker, true, "Rules mapping Kerberos names to short names") \
-  X(StringOrNull, sasl_kerberos_service_name, "sasl.kerberos.service.name", nullptr, Constraint::none(), kPerBroker, true, "Kerberos service principal name") \
+  X(StringOrNull, sasl_kerberos_service_name, "sasl.kerberos.service.name", nullptr, Constraint::none(), kPerBroker, true, "First part of the brokers' Kerberos principals, such as kafka in kafka/HOST@REALM") \
   X(Double, sasl_kerberos_ticket_renew_jitter, "sasl.kerberos.ticket.renew.jitter", "0.05", Constraint::none(), kPerBroker, false, "Random fraction added to renewal time") \
   X(Double, sasl_kerberos_ticket_renew_window_factor, "sasl.kerberos.ticket.renew.window.factor", "0.8", Constraint::none(), kPerBroker, false, "Fraction of ticket life before renewal") \
-  X(ClassOrNull, sasl_login_callback_handler_class, "sasl.login.callback.handler.class", nullptr, Constraint::none(), kReadOnly, true, "Login callback plugin") \
-  X(ClassOrNull, sasl_login_class, "sasl.login.class", nullptr, Constraint::none(), kReadOnly, true, "Login plugin") \
+  X(ClassOrNull, sasl_login_callback_handler_class, "sasl.login.callback.handler.class", nullptr, Constraint::none(), kReadOnly, true, "Java class that handles login callbacks; kz accepts only the Kafka classes that it has built in") \
+  X(ClassOrNull, sasl_login_class, "sasl.login.class", nullptr, Constraint::none(), kReadOnly, true, "Java class that performs the login; kz accepts only the Kafka classes that it has built in") \
   X(IntOrNull, sasl_login_connect_timeout_ms, "sasl.login.connect.timeout.ms", nullptr, Constraint::none(), kReadOnly, false, "OAuth endpoint connect timeout") \
   X(IntOrNull, sasl_login_read_timeout_ms, "sasl.login.read.timeout.ms", nullptr, Constraint::none(), kReadOnly, false, "OAuth endpoint read timeout") \
   X(Short, sasl_login_refresh_buffer_seconds, "sasl.login.refresh.buffer.seconds", "300", Constraint::none(), kPerBroker, false, "Seconds kept before expiry for refresh") \
@@ -197,8 +197,8 @@
   X(Long, sasl_login_retry_backoff_ms, "sasl.login.retry.backoff.ms", "100", Constraint::none(), kReadOnly, true, "OAuth login retry initial backoff") \
   X(String, sasl_mechanism_inter_broker_protocol, "sasl.mechanism.inter.broker.protocol", "GSSAPI", Constraint::none(), kPerBroker, true, "SASL mechanism between brokers") \
   X(Int, sasl_oauthbearer_clock_skew_seconds, "sasl.oauthbearer.clock.skew.seconds", "30", Constraint::none(), kReadOnly, true, "Clock skew tolerated in JWT checks") \
-  X(ListOrNull, sasl_oauthbearer_expected_audience, "sasl.oauthbearer.expected.audience", nullptr, Constraint::none(), kReadOnly, true, "Required JWT audiences") \
-  X(StringOrNull, sasl_oauthbearer_expected_issuer, "sasl.oauthbearer.expected.issuer", nullptr, Constraint::none(), kReadOnly, true, "Required JWT issuer") \
+  X(ListOrNull, sasl_oauthbearer_expected_audience, "sasl.oauthbearer.expected.audience", nullptr, Constraint::none(), kReadOnly, true, "A signed token must name at least one of these audiences; if not set, a signed token that has an audience is rejected") \
+  X(StringOrNull, sasl_oauthbearer_expected_issuer, "sasl.oauthbearer.expected.issuer", nullptr, Constraint::none(), kReadOnly, true, "Issuer that a signed token must name; if not set, any issuer is accepted") \
   X(Long, sasl_oauthbearer_jwks_endpoint_refresh_ms, "sasl.oauthbearer.jwks.endpoint.refresh.ms", "3600000", Constraint::none(), kReadOnly, true, "JWKS refresh period") \
   X(Long, sasl_oauthbearer_jwks_endpoint_retry_backoff_max_ms, "sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms", "10000", Constraint::none(), kReadOnly, true, "JWKS retry backoff cap") \
   X(Long, sasl_oauthbearer_jwks_endpoint_retry_backoff_ms, "sasl.oauthbearer.jwks.endpoint.retry.backoff.ms", "100", Constraint::none(), kReadOnly, true, "JWKS retry initial backoff") \
@@ -206,35 +206,35 @@
   X(String, sasl_oauthbearer_scope_claim_name, "sasl.oauthbearer.scope.claim.name", "scope", Constraint::none(), kReadOnly, true, "JWT claim naming scope") \
   X(String, sasl_oauthbearer_sub_claim_name, "sasl.oauthbearer.sub.claim.name", "sub", Constraint::none(), kReadOnly, true, "JWT claim naming subject") \
   X(StringOrNull, sasl_oauthbearer_token_endpoint_url, "sasl.oauthbearer.token.endpoint.url", nullptr, Constraint::none(), kReadOnly, true, "OAuth token endpoint") \
-  X(ClassOrNull, sasl_server_callback_handler_class, "sasl.server.callback.handler.class", nullptr, Constraint::none(), kReadOnly, true, "Server callback plugin") \
+  X(ClassOrNull, sasl_server_callback_handler_class, "sasl.server.callback.handler.class", nullptr, Constraint::none(), kReadOnly, true, "Java class that verifies the credentials of clients; kz accepts only the Kafka classes that it has built in") \
   X(Int, sasl_server_max_receive_size, "sasl.server.max.receive.size", "524288", Constraint::none(), kReadOnly, true, "Largest SASL frame before authentication (added 3.4)") \
   X(String, security_inter_broker_protocol, "security.inter.broker.protocol", "PLAINTEXT", Constraint::one_of("PLAINTEXT,SSL,SASL_PLAINTEXT,SASL_SSL"), kReadOnly, true, "Security protocol between brokers; cannot be combined with inter.broker.listener.name") \
-  X(StringOrNull, security_providers, "security.providers", nullptr, Constraint::none(), kReadOnly, false, "JVM security provider factories; ignored by kz") \
+  X(StringOrNull, security_providers, "security.providers", nullptr, Constraint::none(), kReadOnly, false, "Java classes that provide security algorithms; with TLS, kz rejects any value") \
   X(Long, socket_connection_setup_timeout_max_ms, "socket.connection.setup.timeout.max.ms", "30000", Constraint::none(), kReadOnly, true, "Cap for exponentially growing connect timeout") \
   X(Long, socket_connection_setup_timeout_ms, "socket.connection.setup.timeout.ms", "10000", Constraint::none(), kReadOnly, true, "Initial outbound connect timeout") \
   X(Int, socket_listen_backlog_size, "socket.listen.backlog.size", "50", Constraint::at_least(1), kReadOnly, true, "Listen backlog (added 3.2)") \
   X(Int, socket_receive_buffer_bytes, "socket.receive.buffer.bytes", "102400", Constraint::none(), kReadOnly, true, "SO_RCVBUF; -1 keeps OS default") \
   X(Int, socket_request_max_bytes, "socket.request.max.bytes", "104857600", Constraint::at_least(1), kReadOnly, true, "Maximum size of a request") \
   X(Int, socket_send_buffer_bytes, "socket.send.buffer.bytes", "102400", Constraint::none(), kReadOnly, true, "SO_SNDBUF; -1 keeps OS default") \
-  X(List, ssl_cipher_suites, "ssl.cipher.suites", "", Constraint::none(), kPerBroker, true, "Allowed ciphers; empty means all") \
-  X(String, ssl_client_auth, "ssl.client.auth", "none", Constraint::one_of("required,requested,none"), kPerBroker, true, "Whether clients must present a certificate: none, requested or required") \
+  X(List, ssl_cipher_suites, "ssl.cipher.suites", "", Constraint::none(), kPerBroker, true, "Cipher suites to enable; if empty, kz enables the default TLS 1.3 suites, and ECDHE with AES for TLS 1.2") \
+  X(String, ssl_client_auth, "ssl.client.auth", "none", Constraint::one_of("required,requested,none"), kPerBroker, true, "Whether clients must present a certificate; requested also accepts clients without one. A SASL_SSL listener reads only listener.name.NAME.ssl.client.auth") \
   X(List, ssl_enabled_protocols, "ssl.enabled.protocols", "TLSv1.2,TLSv1.3", Constraint::none(), kPerBroker, true, "Allowed TLS versions") \
   X(String, ssl_endpoint_identification_algorithm, "ssl.endpoint.identification.algorithm", "https", Constraint::none(), kPerBroker, true, "https checks server hostname; empty disables") \
-  X(ClassOrNull, ssl_engine_factory_class, "ssl.engine.factory.class", nullptr, Constraint::none(), kPerBroker, true, "Plugin creating TLS engines") \
+  X(ClassOrNull, ssl_engine_factory_class, "ssl.engine.factory.class", nullptr, Constraint::none(), kPerBroker, true, "Java class that creates TLS engines; kz accepts only the Kafka classes that it has built in") \
   X(PasswordOrNull, ssl_key_password, "ssl.key.password", nullptr, Constraint::none(), kPerBroker, true, "Password of the private key, if it differs from the key store password") \
-  X(String, ssl_keymanager_algorithm, "ssl.keymanager.algorithm", "SunX509", Constraint::none(), kPerBroker, false, "JVM key manager algorithm") \
+  X(String, ssl_keymanager_algorithm, "ssl.keymanager.algorithm", "SunX509", Constraint::none(), kPerBroker, false, "Java key manager algorithm; with TLS, kz rejects any but the JDK's own") \
   X(PasswordOrNull, ssl_keystore_certificate_chain, "ssl.keystore.certificate.chain", nullptr, Constraint::none(), kPerBroker, true, "Inline PEM certificate chain") \
   X(PasswordOrNull, ssl_keystore_key, "ssl.keystore.key", nullptr, Constraint::none(), kPerBroker, true, "Inline PEM private key (PKCS8)") \
   X(StringOrNull, ssl_keystore_location, "ssl.keystore.location", nullptr, Constraint::none(), kPerBroker, true, "Path of the key store, which holds the private key and its certificate chain") \
   X(PasswordOrNull, ssl_keystore_password, "ssl.keystore.password", nullptr, Constraint::none(), kPerBroker, true, "Password of the key store") \
   X(String, ssl_keystore_type, "ssl.keystore.type", "JKS", Constraint::none(), kPerBroker, true, "Key store format: JKS, PKCS12 or PEM") \
-  X(String, ssl_principal_mapping_rules, "ssl.principal.mapping.rules", "DEFAULT", Constraint::none(), kReadOnly, true, "Rules mapping certificate DN to principal") \
-  X(String, ssl_protocol, "ssl.protocol", "TLSv1.3", Constraint::none(), kPerBroker, true, "TLS context protocol") \
-  X(StringOrNull, ssl_provider, "ssl.provider", nullptr, Constraint::none(), kPerBroker, false, "JVM TLS provider; ignored by kz") \
+  X(String, ssl_principal_mapping_rules, "ssl.principal.mapping.rules", "DEFAULT", Constraint::none(), kReadOnly, true, "Rules that map a client certificate's distinguished name to a principal; not used on SASL_SSL listeners") \
+  X(String, ssl_protocol, "ssl.protocol", "TLSv1.3", Constraint::none(), kPerBroker, true, "TLS version to use if ssl.enabled.protocols is empty; it does not restrict the versions in that list") \
+  X(StringOrNull, ssl_provider, "ssl.provider", nullptr, Constraint::none(), kPerBroker, false, "Java TLS provider; with TLS, kz rejects any but SunJSSE") \
   X(StringOrNull, ssl_secure_random_implementation, "ssl.secure.random.implementation", nullptr, Constraint::none(), kPerBroker, false, "JVM SecureRandom algorithm") \
-  X(String, ssl_trustmanager_algorithm, "ssl.trustmanager.algorithm", "PKIX", Constraint::none(), kPerBroker, false, "JVM trust manager algorithm") \
+  X(String, ssl_trustmanager_algorithm, "ssl.trustmanager.algorithm", "PKIX", Constraint::none(), kPerBroker, false, "Java trust manager algorithm; with TLS, kz rejects any but the JDK's own") \
   X(PasswordOrNull, ssl_truststore_certificates, "ssl.truststore.certificates", nullptr, Constraint::none(), kPerBroker, true, "Inline PEM trusted certificates") \
-  X(StringOrNull, ssl_truststore_location, "ssl.truststore.location", nullptr, Constraint::none(), kPerBroker, true, "Path of the trust store, which holds the trusted CA certificates") \
+  X(StringOrNull, ssl_truststore_location, "ssl.truststore.location", nullptr, Constraint::none(), kPerBroker, true, "Path of the trust store, which holds the trusted CA certificates; without a trust store, kz uses -Djavax.net.ssl.trustStore or else the system's CAs") \
   X(PasswordOrNull, ssl_truststore_password, "ssl.truststore.password", nullptr, Constraint::none(), kPerBroker, true, "Password of the trust store") \
   X(String, ssl_truststore_type, "ssl.truststore.type", "JKS", Constraint::none(), kPerBroker, true, "Trust store format: JKS, PKCS12 or PEM") \
   X(Int, transaction_abort_timed_out_transaction_cleanup_interval_ms, "transaction.abort.timed.out.transaction.cleanup.interval.ms", "10000", Constraint::at_least(1), kReadOnly, true, "How often timed-out transactions get aborted") \
@@ -248,23 +248,23 @@
   X(Int, transaction_state_log_segment_bytes, "transaction.state.log.segment.bytes", "104857600", Constraint::at_least(1), kReadOnly, true, "Segment size of __transaction_state") \
   X(Int, transactional_id_expiration_ms, "transactional.id.expiration.ms", "604800000", Constraint::at_least(1), kReadOnly, true, "Idle transactional id lifetime") \
   X(Boolean, unclean_leader_election_enable, "unclean.leader.election.enable", "false", Constraint::none(), kClusterWide, true, "Whether a replica outside the ISR may become leader as a last resort, at the risk of data loss") \
-  X(StringOrNull, zookeeper_client_cnxn_socket, "zookeeper.clientCnxnSocket", nullptr, Constraint::none(), kReadOnly, true, "ZK client socket class; must be Netty for TLS") \
+  X(StringOrNull, zookeeper_client_cnxn_socket, "zookeeper.clientCnxnSocket", nullptr, Constraint::none(), kReadOnly, true, "Java class of the ZooKeeper connection; Apache Kafka needs ClientCnxnSocketNetty for TLS, and kz supports TLS with any value") \
   X(StringOrNull, zookeeper_connect, "zookeeper.connect", nullptr, Constraint::none(), kReadOnly, true, "ZooKeeper connection string: HOST:PORT,... with an optional chroot path at the end, such as /kafka") \
   X(IntOrNull, zookeeper_connection_timeout_ms, "zookeeper.connection.timeout.ms", nullptr, Constraint::none(), kReadOnly, true, "How long to wait for the ZooKeeper connection at startup; defaults to zookeeper.session.timeout.ms") \
   X(Int, zookeeper_max_in_flight_requests, "zookeeper.max.in.flight.requests", "10", Constraint::at_least(1), kReadOnly, false, "Max unacknowledged pipelined requests to ZooKeeper") \
   X(Boolean, zookeeper_metadata_migration_enable, "zookeeper.metadata.migration.enable", "false", Constraint::none(), kReadOnly, false, "Whether the broker takes part in a migration to KRaft; that needs Apache's brokers") \
   X(Int, zookeeper_session_timeout_ms, "zookeeper.session.timeout.ms", "18000", Constraint::none(), kReadOnly, true, "ZooKeeper session timeout; after this long without a heartbeat, the broker is considered dead and its partitions get new leaders") \
-  X(Boolean, zookeeper_set_acl, "zookeeper.set.acl", "false", Constraint::none(), kReadOnly, true, "Create znodes with creator-only secure ACLs") \
+  X(Boolean, zookeeper_set_acl, "zookeeper.set.acl", "false", Constraint::none(), kReadOnly, true, "Whether only the broker's ZooKeeper identity may change new znodes, except /consumers. Anyone can still read them, except user and broker configs and delegation tokens. Existing znodes keep their ACLs") \
   X(ListOrNull, zookeeper_ssl_cipher_suites, "zookeeper.ssl.cipher.suites", nullptr, Constraint::none(), kReadOnly, true, "Allowed ciphers towards ZooKeeper") \
   X(Boolean, zookeeper_ssl_client_enable, "zookeeper.ssl.client.enable", "false", Constraint::none(), kReadOnly, true, "Use TLS towards ZooKeeper") \
-  X(Boolean, zookeeper_ssl_crl_enable, "zookeeper.ssl.crl.enable", "false", Constraint::none(), kReadOnly, true, "Check certificate revocation lists for ZK TLS") \
+  X(Boolean, zookeeper_ssl_crl_enable, "zookeeper.ssl.crl.enable", "false", Constraint::none(), kReadOnly, true, "Whether ZooKeeper's certificate is checked against revocation lists; with TLS, kz does not start if it is true") \
   X(ListOrNull, zookeeper_ssl_enabled_protocols, "zookeeper.ssl.enabled.protocols", nullptr, Constraint::none(), kReadOnly, true, "Allowed TLS versions towards ZooKeeper") \
-  X(String, zookeeper_ssl_endpoint_identification_algorithm, "zookeeper.ssl.endpoint.identification.algorithm", "HTTPS", Constraint::none(), kReadOnly, true, "HTTPS enables ZK server hostname check") \
+  X(String, zookeeper_ssl_endpoint_identification_algorithm, "zookeeper.ssl.endpoint.identification.algorithm", "HTTPS", Constraint::none(), kReadOnly, true, "HTTPS verifies ZooKeeper's host name; any other value disables the check") \
   X(StringOrNull, zookeeper_ssl_keystore_location, "zookeeper.ssl.keystore.location", nullptr, Constraint::none(), kReadOnly, true, "Keystore path for client certificate to ZooKeeper") \
   X(PasswordOrNull, zookeeper_ssl_keystore_password, "zookeeper.ssl.keystore.password", nullptr, Constraint::none(), kReadOnly, true, "Password of ZK client keystore") \
   X(StringOrNull, zookeeper_ssl_keystore_type, "zookeeper.ssl.keystore.type", nullptr, Constraint::none(), kReadOnly, true, "Keystore format; guessed from file extension when null") \
-  X(Boolean, zookeeper_ssl_ocsp_enable, "zookeeper.ssl.ocsp.enable", "false", Constraint::none(), kReadOnly, true, "Check OCSP for ZK TLS") \
-  X(String, zookeeper_ssl_protocol, "zookeeper.ssl.protocol", "TLSv1.2", Constraint::none(), kReadOnly, true, "TLS protocol for ZK negotiation") \
+  X(Boolean, zookeeper_ssl_ocsp_enable, "zookeeper.ssl.ocsp.enable", "false", Constraint::none(), kReadOnly, true, "Whether ZooKeeper's certificate is checked with OCSP; with TLS, kz does not start if it is true") \
+  X(String, zookeeper_ssl_protocol, "zookeeper.ssl.protocol", "TLSv1.2", Constraint::none(), kReadOnly, true, "Highest TLS version for ZooKeeper connections, unless zookeeper.ssl.enabled.protocols is set; if neither is set, kz also enables TLS 1.3") \
   X(StringOrNull, zookeeper_ssl_truststore_location, "zookeeper.ssl.truststore.location", nullptr, Constraint::none(), kReadOnly, true, "Truststore path for verifying ZooKeeper servers") \
   X(PasswordOrNull, zookeeper_ssl_truststore_password, "zookeeper.ssl.truststore.password", nullptr, Constraint::none(), kReadOnly, true, "Password of ZK truststore") \
   X(StringOrNull, zookeeper_ssl_truststore_type, "zookeeper.ssl.truststore.type", nullptr, Constraint::none(), kReadOnly, true, "Truststore format; guessed from extension when null")

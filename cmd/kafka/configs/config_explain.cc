@@ -8,6 +8,7 @@
 #include "cmd/kafka/configs/config_meanings.h"
 #include "cmd/terminal/rows.h"
 #include "core/config/config_table.h"
+#include "core/sasl/builtin_classes.h"
 #include "core/text/join.h"
 #include "core/text/text.h"
 #include "core/zk/config/config.h"
@@ -58,6 +59,13 @@ std::string note_of(const config::ConfigKey& key, std::string related) {
   return "no effect on kz's brokers: " + std::string(config::no_effect_reason(key));
 }
 
+const char* client_key_note(const config::ConfigKey& key) {
+  for (const char* plugin : sasl::kPluginClassKeys) {
+    if (key.name == plugin) return "with TLS or SASL, kz's tools reject classes that are not built in";
+  }
+  return key.implemented ? "" : "no effect on kz's own tools";
+}
+
 void explain_kafka(const std::string& name, std::vector<ExplainedKey>& out) {
   if (const auto* key = config::find_broker_or_listener_key(name); key != nullptr) {
     out.push_back({name, "broker", std::string(key->documentation), config::config_allowed(*key),
@@ -85,7 +93,7 @@ void explain_kafka(const std::string& name, std::vector<ExplainedKey>& out) {
                                                             : "";
   out.push_back({name, "client", description, config::config_allowed(client->key),
                  shown_default(client->key.default_value), "the client's properties (" + kinds + ")",
-                 "no: restart the client", client->key.implemented ? "" : "no effect on kz's own tools"});
+                 "no: restart the client", client_key_note(client->key)});
 }
 
 // Source: QuotaConfigs.java @ 3.4.0.

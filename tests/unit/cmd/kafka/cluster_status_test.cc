@@ -159,6 +159,13 @@ TEST_CASE("the explanation says where a key is set and whether it has an effect"
   CHECK(explain_config_key("watchManagerName")[0].note.starts_with("in kz, this key is ignored"));
 }
 
+TEST_CASE("the explanation of a security key states the limits of its protection") {
+  CHECK(explain_config_key("zookeeper.set.acl")[0].meaning.contains("Anyone can still read"));
+  CHECK(explain_config_key("ssl.client.auth")[0].meaning.contains("listener.name.NAME.ssl.client.auth"));
+  CHECK(explain_config_key("zookeeper.ssl.crl.enable")[0].meaning.contains("does not start"));
+  CHECK(explain_config_key("sasl.login.class").back().note.contains("reject"));
+}
+
 TEST_CASE("a partial or misspelled key gets suggestions") {
   CHECK(similar_config_keys("log.retention.hour") == "did you mean log.retention.hours?");
   CHECK(similar_config_keys("RETENTION.MS") == "did you mean retention.ms?");
