@@ -134,7 +134,15 @@ bool is_plain_property(std::string_view name) {
          name.starts_with("znode.container.");
 }
 
+// Whether this is a security key that Apache does not read as a system property.
+// Source: QuorumPeerConfig.java @ 3.9.5.
+bool is_file_only_security_key(std::string_view name) {
+  return name == "reconfigEnabled" || name == "portUnification" || name == "quorumListenOnAllIPs" ||
+         name.starts_with("sslQuorum") || name.starts_with("secureClientPort") || name.starts_with("quorum.auth.");
+}
+
 std::string zoo_key_location(const std::string& name) {
+  if (is_file_only_security_key(name)) return "zoo.cfg";
   return is_plain_property(name) ? "-D" + name + " in SERVER_JVMFLAGS; kz also reads it from zoo.cfg"
                                  : "zoo.cfg, or -Dzookeeper." + name + " in SERVER_JVMFLAGS";
 }

@@ -263,7 +263,8 @@ constexpr ZooKeyMeaning kZooMeanings[] = {
     {"admin.portUnification", "false", "Whether the AdminServer accepts both HTTP and HTTPS on its port."},
     {"admin.forceHttps", "false", "Whether the AdminServer accepts only HTTPS."},
     {"admin.needClientAuth", "false",
-     "Whether HTTPS clients of the AdminServer must present a certificate that ssl.quorum.trustStore trusts."},
+     "Whether HTTPS clients of the AdminServer must present a certificate that ssl.quorum.trustStore trusts. Without "
+     "admin.forceHttps, HTTP clients need none."},
     {"admin.snapshot.enabled", "true", "Whether the AdminServer's snapshot command is enabled."},
     {"admin.restore.enabled", "true", "Whether the AdminServer's restore command is enabled."},
     {"admin.rateLimiterIntervalInMS", "300000",
@@ -279,7 +280,8 @@ constexpr ZooKeyMeaning kZooMeanings[] = {
     {"audit.enable", "false", "Whether the audit log is enabled."},
     {"audit.impl.class", "Log4jAuditLogger/Slf4j", "Java class that writes the audit log."},
     {"authProvider.*", "", "Java class name of an additional authentication provider."},
-    {"sslQuorum", "false", "Whether the quorum and election ports use TLS."},
+    {"sslQuorum", "false",
+     "Whether the quorum and election ports use TLS. With portUnification, they still accept plaintext."},
     {"portUnification", "false", "Whether the quorum and election ports accept both plaintext and TLS."},
     {"client.portUnification", "false", "Whether the client port accepts both plaintext and TLS."},
     {"client.certReload", "false",
@@ -325,9 +327,14 @@ constexpr ZooKeyMeaning kZooMeanings[] = {
      "Whether the servers' principals contain the canonical names of the hosts in the server.N lines."},
     {"jaasLoginRenew", "", "Appears in some guides but has no effect."},
     {"security.auth_to_local", "DEFAULT", "Rules that map a Kerberos principal to the first part of its ACL id."},
-    {"quorum.auth.enableSasl", "false", "Whether servers authenticate each other with SASL."},
-    {"quorum.auth.serverRequireSasl", "false", "Whether this server rejects other servers that do not authenticate."},
-    {"quorum.auth.learnerRequireSasl", "false", "Whether this server authenticates when it connects to other servers."},
+    {"quorum.auth.enableSasl", "false",
+     "Whether SASL is available between servers. Unauthenticated servers can still join unless "
+     "quorum.auth.serverRequireSasl is true."},
+    {"quorum.auth.serverRequireSasl", "false",
+     "Whether this server rejects other servers that do not authenticate. Requires quorum.auth.enableSasl and "
+     "quorum.auth.learnerRequireSasl."},
+    {"quorum.auth.learnerRequireSasl", "false",
+     "Whether this server authenticates when it connects to other servers. Requires quorum.auth.enableSasl."},
     {"quorum.auth.server.saslLoginContext", "QuorumServer",
      "Section of the JAAS file that is used to authenticate other servers."},
     {"quorum.auth.learner.saslLoginContext", "QuorumLearner",
@@ -361,7 +368,9 @@ constexpr ZooTlsKey kZooTlsKeys[] = {
     {"keyStore.password", "none", "text", "Password of the key store."},
     {"keyStore.passwordPath", "none", "a path", "File with the password of the key store (since ZooKeeper 3.8)."},
     {"keyStore.type", "from the file extension", "JKS, PKCS12 or PEM", "Format of the key store."},
-    {"trustStore.location", "none", "a path", "File with the certificates of the trusted certificate authorities."},
+    {"trustStore.location", "none", "a path",
+     "File with the certificates of the trusted certificate authorities. A client port needs it to verify "
+     "certificates. Elsewhere, kz falls back to -Djavax.net.ssl.trustStore and then to the system's CAs."},
     {"trustStore.password", "none", "text", "Password of the trust store."},
     {"trustStore.passwordPath", "none", "a path", "File with the password of the trust store (since ZooKeeper 3.8)."},
     {"trustStore.type", "from the file extension", "JKS, PKCS12 or PEM", "Format of the trust store."},
@@ -370,11 +379,15 @@ constexpr ZooTlsKey kZooTlsKeys[] = {
     {"enabledProtocols", "the value of protocol", "a comma-separated list", "TLS versions to enable."},
     {"ciphersuites", "suites with forward secrecy", "a comma-separated list", "Cipher suites to enable."},
     {"clientAuth", "need", "none, want or need", "Whether the connecting peer must present a certificate."},
-    {"hostnameVerification", "true", "true or false", "Whether the peer's certificate must match its host name."},
+    {"hostnameVerification", "true", "true or false",
+     "Whether a server's certificate must match its host name. For the connecting peer, see "
+     "clientHostnameVerification."},
     {"clientHostnameVerification", "true for ssl.quorum, otherwise false", "true or false",
-     "Whether the certificate of a connecting peer must match its host name too."},
+     "Whether the certificate of a connecting peer must match its host name too. Has no effect if hostnameVerification "
+     "is false."},
     {"allowReverseDnsLookup", "true", "true or false",
-     "Whether host name verification accepts the reverse DNS name of the peer's address."},
+     "Whether host name verification accepts the reverse DNS name of the peer's address. In Apache ZooKeeper 3.9.5, "
+     "the default is true only for ssl.quorum."},
     {"handshakeDetectionTimeoutMillis", "5000", "milliseconds",
      "How long a port that accepts both plaintext and TLS waits for the first bytes."},
     {"crl", "false", "true or false",
@@ -382,7 +395,7 @@ constexpr ZooTlsKey kZooTlsKeys[] = {
     {"ocsp", "false", "true or false",
      "Whether revocation is checked with OCSP. kz does not support this and fails to start if it is true."},
     {"context.supplier.class", "none", "a class name",
-     "Java class that creates the TLS context. kz does not support this."},
+     "Java class that creates the TLS context. kz does not support this and fails to start if it is set."},
 };
 
 }  // namespace

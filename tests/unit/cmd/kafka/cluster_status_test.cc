@@ -164,6 +164,8 @@ TEST_CASE("the explanation of a security key states the limits of its protection
   CHECK(explain_config_key("ssl.client.auth")[0].meaning.contains("listener.name.NAME.ssl.client.auth"));
   CHECK(explain_config_key("zookeeper.ssl.crl.enable")[0].meaning.contains("does not start"));
   CHECK(explain_config_key("sasl.login.class").back().note.contains("reject"));
+  CHECK(explain_config_key("quorum.auth.enableSasl")[0].meaning.contains("can still join"));
+  CHECK(explain_config_key("sslQuorum")[0].set_in == "zoo.cfg");
 }
 
 TEST_CASE("a partial or misspelled key gets suggestions") {
