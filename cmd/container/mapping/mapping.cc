@@ -32,9 +32,10 @@ constexpr std::pair<const char*, const char*> kWithoutEffect[] = {
     {"CONFLUENT_* KAFKA_CONFLUENT_* KAFKA_REST_* KAFKA_SCHEMA_REGISTRY_URL", "Confluent's components are not included"},
     {"KAFKA_CUB_* START_TIMEOUT ZOOKEEPER_SASL_ENABLED KAFKA_ZOOKEEPER_SASL_ENABLED",
      "there is no separate check before the start"},
-    {"ZOOKEEPER_JAAS_LOGIN_RENEW", "kz gets a new Kerberos ticket when it needs one"},
+    {"ZOOKEEPER_JAAS_LOGIN_RENEW", "Apache ZooKeeper has no such setting either"},
     {"KAFKA_SKIP_KRAFT_STORAGE_INIT", "kz formats only directories that are not formatted"},
-    {"ALLOW_PLAINTEXT_LISTENER KAFKA_ALLOW_PLAINTEXT_LISTENER ALLOW_ANONYMOUS_LOGIN", "kz needs no confirmation"},
+    {"ALLOW_PLAINTEXT_LISTENER KAFKA_ALLOW_PLAINTEXT_LISTENER ALLOW_ANONYMOUS_LOGIN",
+     "kz accepts clients without a login unless authentication is configured"},
     {"KAFKA_CONTROLLER_USER KAFKA_CONTROLLER_PASSWORD KAFKA_TLS_CONTROLLER_CLIENT_AUTH "
      "KAFKA_*SASL_MECHANISM_CONTROLLER_PROTOCOL",
      "the controller listener is not opened"},
@@ -241,7 +242,10 @@ void report_unread(Mapper& mapper) {
     const bool of_console = matches_any(name, "KAFKA_MAP_* KAFKA_CLUSTERS_* KZ_UI_*");
     if (mapper.peek(name).contains(jmx::kJavaAgent) && matches_any(name, "KAFKA_*_OPTS"))
       continue;  // the server reports it
-    if (known != std::end(kWithoutEffect) && !of_console) {
+    if (matches_any(name, "KAFKA_HEAP_OPTS KAFKA_JVM_PERFORMANCE_OPTS KAFKA_GC_LOG_OPTS") &&
+        mapper.peek(name).contains("-D")) {
+      mapper.dismiss("the options other than -D in " + name, "kz has no JVM");
+    } else if (known != std::end(kWithoutEffect) && !of_console) {
       mapper.dismiss(name, known->second);
     } else if (!matches_any(name, kReported) || matches_any(name, kPassedOn)) {
       continue;
