@@ -221,6 +221,16 @@ std::expected<LoadedConfig, ConfigProblem> load_config(const ServerProperties& p
                   "access control lists are read from the broker's own ZooKeeper; remove "
                   "the key");
   }
+  // Apache's authorizer has a ZooKeeper connection of its own, which may be better protected than the broker's.
+  for (const auto& [name, value] : properties.values) {
+    if (config->authorizer_class_name.empty() || !name.starts_with("authorizer.zookeeper.ssl.")) continue;
+    // The key store only identifies the client. An error would print a password.
+    if (name.contains(".keystore.") || name.ends_with(".password")) continue;
+    const std::string broker_key = name.substr(name.find('.') + 1);
+    const auto of_broker = properties.values.find(broker_key);
+    if (of_broker != properties.values.end() && of_broker->second == value) continue;
+    return reject(name, "the authorizer uses the broker's own ZooKeeper connection; set " + broker_key + " instead");
+  }
   if (config->remote_log_storage_system_enable) {
     return reject("remote.log.storage.system.enable",
                   std::string(kNoTieredStorage) + "; if no topic has records in the remote tier, remove the key");

@@ -374,6 +374,18 @@ TEST_CASE("a topic inherits timestamp bounds and the level of its codec from the
   CHECK(level({{"compression.type", "gzip"}, {"compression.gzip.level", "2"}}).value_or(0) == 2);
 }
 
+TEST_CASE("TLS settings that only the authorizer's ZooKeeper connection has are rejected") {
+  const auto problem = [](const std::string& text) {
+    const auto loaded = load_config(file(text));
+    return loaded ? std::string() : loaded.error().to_string();
+  };
+  const std::string tls = "authorizer.zookeeper.ssl.client.enable=true\n";
+  const std::string authorizer = "authorizer.class.name=kafka.security.authorizer.AclAuthorizer\n";
+  CHECK(problem(authorizer + tls).contains("set zookeeper.ssl.client.enable instead"));
+  CHECK(problem(authorizer + tls + "zookeeper.ssl.client.enable=true\n").empty());
+  CHECK(problem(tls).empty());
+}
+
 TEST_CASE("every unimplemented key has a specific explanation") {
   for (const ConfigKey& key : broker_config_keys()) {
     INFO(key.name);
