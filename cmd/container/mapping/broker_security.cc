@@ -243,6 +243,11 @@ void map_broker_security(Mapper& mapper, ServerPlan& broker, const std::vector<k
   jaas_file += map_zookeeper_client(mapper, broker.config, has_jaas_file);
   if (!jaas_file.empty()) broker.launch[kJvmFlags] = {"-Djava.security.auth.login.config=" + jaas_file, jaas_file};
   map_sasl_users(mapper, broker, listeners, has_jaas_file);
+
+  const bool unprotected =
+      std::ranges::all_of(listeners, [](const auto& l) { return l.security_protocol == "PLAINTEXT"; });
+  if (unprotected && mapper.take_flag({"ALLOW_PLAINTEXT_LISTENER"}) == false)
+    mapper.reject("ALLOW_PLAINTEXT_LISTENER is off, but no listener uses TLS or SASL. Configure one, or set it to yes");
 }
 
 }  // namespace kz::cmd::container

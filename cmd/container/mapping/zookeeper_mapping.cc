@@ -158,7 +158,8 @@ void map_bitnami_users(Mapper& mapper, Settings& config, bool has_jaas_file) {
   const auto add_section = [&](const char* name, const std::optional<Login>& own, const std::vector<Login>& users) {
     jaas += fmt::format("{} {{ {} }};\n", name, jaas_module(zk::kDigestLoginModule, own, users));
   };
-  if (mapper.take_flag({"ZOO_ENABLE_AUTH"}).value_or(false)) {
+  const bool authenticates = mapper.take_flag({"ZOO_ENABLE_AUTH"}).value_or(false);
+  if (authenticates) {
     const std::vector<Login> users = take_logins(mapper, "ZOO_SERVER_USERS", "ZOO_SERVER_PASSWORDS");
     if (!users.empty()) add_section("Server", std::nullopt, users);
     if (users.empty() && !has_jaas_file)
@@ -179,6 +180,9 @@ void map_bitnami_users(Mapper& mapper, Settings& config, bool has_jaas_file) {
     if (mapper.take({users}))
       reject_unused_users(mapper, fmt::format("{} is set, but {} is not", users, feature), "ALLOW_ANONYMOUS_LOGIN");
   }
+  if (!authenticates && mapper.take_flag({"ALLOW_ANONYMOUS_LOGIN"}) == false)
+    mapper.reject("ALLOW_ANONYMOUS_LOGIN is off, but so is ZOO_ENABLE_AUTH. Set one of them to yes");
+
   if (mapper.take_flag({"ZOO_ENABLE_QUORUM_AUTH"}).value_or(false)) {
     const auto own = take_login(mapper, "ZOO_QUORUM_LEARNER_USER", "ZOO_QUORUM_LEARNER_PASSWORD");
     const std::vector<Login> users = take_logins(mapper, "ZOO_QUORUM_SERVER_USERS", "ZOO_QUORUM_SERVER_PASSWORDS");

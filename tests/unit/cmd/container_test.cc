@@ -117,7 +117,7 @@ TEST_CASE("container: names and precedence") {
     {"not a client's setting", "KAFKA_INTER_BROKER_SECURITY_PROTOCOL=SSL", "error: KAFKA_INTER_BROKER_SECURITY_PROTOCOL is a security setting"},
     {"a client's setting", "KAFKA_CFG_SECURITY_PROTOCOL=SSL", "note: No effect (it is a setting of clients)"},
     {"properties beside the heap size", "KAFKA_HEAP_OPTS=-Xmx1g -Da=b", "note: No effect (kz has no JVM): the options other than -D in KAFKA_HEAP_OPTS"},
-    {"no confirmation", "ALLOW_PLAINTEXT_LISTENER=no", "note: No effect (kz accepts clients without a login"},
+    {"no confirmation", "ALLOW_PLAINTEXT_LISTENER=no", "error: ALLOW_PLAINTEXT_LISTENER is off"},
     {"options in a file", "KAFKA_OPTS_FILE=/run/opts", "error: KAFKA_OPTS_FILE is not supported"},
     {"no meaning", "KAFKA_HEAP_OPTS=-Xmx1g\nKAFKA_JMX_PORT=1\nJMX_PORT=1\nKAFKA_CONFLUENT_BALANCER_ENABLE=x\nZOO_MY_ID=1\nKAFKA_OPTS=-javaagent:a",
      "note: No effect (kz has no JVM): the options other than -D in KAFKA_OPTS, KAFKA_HEAP_OPTS\nnote: No effect (kz has no JMX\n"
@@ -320,6 +320,7 @@ TEST_CASE("container: ZooKeeper") {
      "error: ZOO_SESSION_REQUIRE_CLIENT_SASL_AUTH has no effect"},
     {"users without the switch", "ZOO_SERVER_USERS=u\nZOO_SERVER_PASSWORDS=p", "error: ZOO_SERVER_USERS is set, but ZOO_ENABLE_AUTH is not"},
     {"users beside anonymous logins", "ZOO_SERVER_USERS=u\nALLOW_ANONYMOUS_LOGIN=yes", "warning: ZOO_SERVER_USERS is set"},
+    {"neither logins nor anonymous clients", "ALLOW_ANONYMOUS_LOGIN=no", "error: ALLOW_ANONYMOUS_LOGIN is off"},
     {"users with the switch off", "ZOO_SERVER_USERS=u\nZOO_ENABLE_AUTH=no", "warning: Ignoring ZOO_SERVER_USERS: "},
     {"stores without the switch", "ZOO_TLS_CLIENT_KEYSTORE_FILE=/k\nZOO_TLS_CLIENT_TRUSTSTORE_FILE=/t", "warning: Ignoring ZOO_TLS_CLIENT_KEYSTORE_FILE"},
     {"a misspelled switch", "ZOO_ENABLE_AUHT=yes", "error: ZOO_ENABLE_AUHT is a security setting"},
