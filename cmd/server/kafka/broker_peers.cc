@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cmd/process/random_bytes.h"
+#include "core/base/saturating_add.h"
 #include "core/broker/controller/remote_channel.h"
 #include "core/broker/replica/isr_in_zookeeper.h"
 #include "core/client/sasl_login.h"
@@ -202,7 +203,7 @@ void BrokerPeers::start(broker::ClusterMember& member, size_t fetcher_threads) {
 
     client::ConnectionsConfig markers = connections_config("WriteTxnMarkers", access_);
     // The leader responds within request.timeout.ms, even if its followers do not replicate the marker.
-    markers.request_timeout_ms = config.request_timeout_ms + 5000;
+    markers.request_timeout_ms = saturating_add32(config.request_timeout_ms, 5000);
     marker_link_ = std::make_unique<broker::PeerLink>(std::move(markers), config.inter_broker_listener,
                                                       broker_.replicas(), *connector_, reactor_, rng_);
 

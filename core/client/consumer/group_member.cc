@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "core/base/saturating_add.h"
 #include "core/client/find_coordinator.h"
 #include "core/kafka/message/heartbeat.h"
 #include "core/kafka/message/leave_group.h"
@@ -15,6 +16,11 @@ using kafka::ErrorCode;
 namespace {
 
 constexpr Duration kLeaveWaitMin = ms(1000);  // enough for a healthy broker to respond
+
+// The coordinator may hold JoinGroup and SyncGroup for the whole rebalance timeout.
+int32_t rebalance_request_timeout_ms(const KafkaClientConfig& client, const GroupConfig& group) {
+  return std::max(client.request_timeout_ms, saturating_add32(group.rebalance_timeout_ms, 5000));
+}
 
 }  // namespace
 
@@ -193,7 +199,7 @@ void GroupMember::join() {
 
     // The response arrives only after all members have joined, which can take the whole rebalance timeout.
     SendOptions options;
-    options.timeout_ms = std::max(client_.config().request_timeout_ms, config_.rebalance_timeout_ms + 5000);
+    options.timeout_ms = rebalance_request_timeout_ms(client_.config(), config_);
     if (!config_.instance_id) {
       options.min_version = 0;
     } else {
@@ -295,7 +301,7 @@ void GroupMember::sync(std::string protocol,
     request.protocol_name = protocol;
     request.assignments = assignments;
     SendOptions options;
-    options.timeout_ms = std::max(client_.config().request_timeout_ms, config_.rebalance_timeout_ms + 5000);
+    options.timeout_ms = rebalance_request_timeout_ms(client_.config(), config_);
     client_.send<kafka::SyncGroupRequest, kafka::SyncGroupResponse>(
         node, std::move(request), options,
         lifetime_.guard([this, round](Result<kafka::SyncGroupResponse> response, int16_t) {

@@ -245,3 +245,15 @@ def test_copies_survive_kills(own_dev, topic):
         copier.stop.set()
         copier.join(kzlib.LIMIT)
     assert copied() == [f"{i}!" for p in (0, 1) for i in range(p, count, 2)], f"seed {seed}, {copier.retries} retries"
+
+
+def test_markers_reach_other_brokers_with_the_largest_request_timeout(kz, tmp_path):
+    extra = "request.timeout.ms=2147483647\ntransaction.state.log.num.partitions=1\n"
+    with contextlib.closing(Cluster(kz, tmp_path, extra=extra)) as cluster:
+        cluster.create_topic("t", 3)
+        p = producer(cluster.bootstrap, "t")
+        for _ in range(2):  # the second transaction can begin only when the markers of the first are written
+            p.begin_transaction()
+            for partition in range(3):
+                p.produce("t", "x", partition=partition)
+            p.commit_transaction(kzlib.LIMIT)

@@ -310,6 +310,14 @@ TEST_CASE("a fetch error is a stall if it lasts, but not while the broker holds 
   CHECK(waits[0].error == ErrorCode::kFencedLeaderEpoch);
 }
 
+TEST_CASE("with the largest max.poll.interval.ms, a join outlasts request.timeout.ms") {
+  ConsumerFixture f({.group = {.rebalance_timeout_ms = INT32_MAX}});
+  f.others_join = false;
+  f.consumer->subscribe({"t"});
+  f.executor.advance(2 * ms(f.client->config().request_timeout_ms));
+  CHECK(f.joins == 1);
+}
+
 TEST_CASE("CORRUPT_MESSAGE in a fetch response fails the consumer") {
   ConsumerFixture f;
   f.fetch_errors[0] = ErrorCode::kCorruptMessage;
