@@ -342,6 +342,8 @@ class TestKafka34WithSystemdUnits:
 
     def test_a_reboot_after_the_migration_starts_only_kz(self, checked):
         checked.deploy("migrate", "--yes")
+        # An earlier test has moved this limit of Apache's unit to a drop-in, as advised.
+        assert f"MemoryMax={4 << 30}" in checked.hosts["kafka1"].sh("systemctl show -p MemoryMax 'kz-*-broker.service'")
         host = checked.hosts["kafka3"]
         checked.load.await_progress()
         host.power_off()
