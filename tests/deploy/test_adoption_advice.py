@@ -157,3 +157,20 @@ def test_only_cluster_toml_changes_a_setting_after_finish(machine):
     machine.sh("rm -r apache")
     assert "No changes." in machine.deploy(f"apply {YES}")
     assert " log.retention.hours=720 " in machine.sh("kz configs -b localhost:9091 --describe --all --broker 1001")
+
+
+def test_an_added_broker_binds_one_address_like_the_adopted_ones(machine):
+    machine.migrate(address=ADDRESS)
+    host = *BROKER, f'address = "{ADDRESS}"'
+    machine.add_host_too_early(*host)
+    assert "set kafka.listeners" in machine.deploy("apply --yes", check=1)
+    machine.append(f'kafka.listeners = "PLAINTEXT://{ADDRESS}:9092"')
+    machine.deploy("apply --yes")
+    assert f"{ADDRESS}:9092" in machine.sh("ss -ltn")
+
+    # Now the broker looks like one that kz 0.3.0 has added.
+    machine.sh("cp cluster.toml.before-finish cluster.toml")
+    machine.add_host(*host)
+    machine.deploy(f"migrate --finish {YES}")
+    assert f"{ADDRESS}:9092" in machine.sh("ss -ltn")
+    assert "No changes." in machine.deploy("plan")

@@ -19,6 +19,7 @@
 #include "core/config/config_table.h"
 #include "core/jmx/agent_option.h"
 #include "core/sasl/kerberos_login.h"
+#include "core/text/host_port.h"
 #include "core/text/join.h"
 #include "core/text/text.h"
 #include "core/zk/config/config.h"
@@ -249,9 +250,11 @@ Fallible<void> check_apache_can_follow(const ClusterSpec& spec, const ClusterFac
 
 // Removes the settings that cluster.toml can have from `file`, and returns them.
 Settings take_spec_settings(Role role, Settings& file, SettingCheck is_valid) {
-  // kz deploy derives this listener itself for a new broker.
-  const std::string listeners = setting_or(file, "listeners", "PLAINTEXT:");
+  // kz deploy derives this listener itself for a new broker, and binds it to all interfaces or to loopback.
+  const std::string listeners = setting_or(file, "listeners", "PLAINTEXT://");
+  const auto bound = parse_host_port(trim(listeners.substr(listeners.rfind('/') + 1)));
   const bool derivable = listeners.starts_with("PLAINTEXT:") && !listeners.contains(',') &&
+                         (!bound || is_wildcard_address(bound->host) || is_loopback(bound->host)) &&
                          inter_broker_endpoint(file).value_or(kafka::Endpoint()).security_protocol == "PLAINTEXT";
   if (role == Role::kBroker && !derivable && !file.contains("security.inter.broker.protocol"))
     file.try_emplace("inter.broker.listener.name", "PLAINTEXT");
@@ -499,6 +502,9 @@ Fallible<FinishedMigration> finished_migration(const ClusterSpec& spec, const Cl
         }
       }
       in_spec.merge(take_spec_settings(role, file, is_valid));
+      if (!install && role == Role::kBroker && has_own_listeners(host)) {
+        for (const char* key : {"listeners", "advertised.listeners"}) in_spec.insert(file.extract(key));
+      }
       if (!install) continue;
       const std::string text = properties_text(file);
       server.apache_config = "# The settings in cluster.toml override these. After a change, run `kz deploy apply`." +

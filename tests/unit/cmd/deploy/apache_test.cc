@@ -393,7 +393,7 @@ TEST_CASE("finish: the settings move to cluster.toml, and the secrets stay on th
   AdoptedCluster cluster("ssl.key.password=hunter2\nssl.keystore.location=store\nunknown=1");
   cluster.finish();
   const std::string text = spec_text(cluster.spec);
-  CHECK(text.contains("[kafka]\n\"log.retention.hours\" = -1\n"));
+  CHECK(text.contains("[kafka]\n\"inter.broker.listener.name\" = \"PLAINTEXT\"\n\"log.retention.hours\" = -1\n"));
   CHECK_FALSE(text.contains("hunter2"));
   CHECK(cluster.spec.hosts[0].broker->apache->config == "/opt/kz/c/broker/from-apache/kafka/config/1.properties");
   const Settings settings = cluster.settings("h1");
@@ -414,7 +414,7 @@ TEST_CASE("finish: a new host needs no other host") {
         fmt::format("secureClientPort=2281\nserver.{}=0.0.0.0:2888:3888\n", host[1]);
   }
   cluster.finish();
-  cluster.add_host("broker-id = 1002\nzookeeper-id = 4");
+  cluster.add_host("broker-id = 1002\nzookeeper-id = 4\nkafka.listeners = \"PLAINTEXT://h4:9092\"");
   CHECK(cluster.findings(cmd::Level::kProblem) == "");
   CHECK(cluster.settings("h1", Role::kZooKeeper).at("server.1") == "0.0.0.0:2888:3888");
   CHECK(cluster.settings("h1", Role::kZooKeeper).at("server.4") == "h4:2888:3888");
