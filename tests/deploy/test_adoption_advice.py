@@ -174,3 +174,13 @@ def test_an_added_broker_binds_one_address_like_the_adopted_ones(machine):
     machine.deploy(f"migrate --finish {YES}")
     assert f"{ADDRESS}:9092" in machine.sh("ss -ltn")
     assert "No changes." in machine.deploy("plan")
+
+
+def test_a_host_joins_although_zookeeper_accepts_clients_on_another_address(machine):
+    machine.migrate(
+        [f"server.1=localhost:2881:3881;{ADDRESS}:2181", "standaloneEnabled=false"],
+        [f"zookeeper.connect={ADDRESS}:2181"],
+    )
+    machine.add_host_too_early(*BROKER)
+    machine.deploy("apply --yes")
+    assert f"zookeeper.connect={ADDRESS}:2181" in machine.config("broker", "h2")

@@ -191,7 +191,9 @@ std::vector<ConnectionFacts> required_connections(const ClusterSpec& spec) {
   for (const HostSpec& from : spec.hosts) {
     for (const HostSpec& to : spec.hosts) {
       const auto add = [&](uint16_t port) { out.push_back({from.name, to.name, to.address, port, ""}); };
-      if (from.broker && to.zookeeper) add(to.zookeeper->client_port);
+      // With clientPortAddress, the port need not be open on the host's address.
+      if (from.broker && to.zookeeper && (spec.secure || !to.zookeeper->settings.contains("clientPortAddress")))
+        add(to.zookeeper->client_port);
       if (from.zookeeper && to.zookeeper && &from != &to) {
         add(to.zookeeper->quorum_port);
         add(to.zookeeper->election_port);
