@@ -40,8 +40,9 @@ Fallible<int> run_restore(const VerbCall& call) {
 
   // The snapshot has the dynamic settings that `apply` made from the file of that time. They would override today's
   // file, even if it no longer has their keys.
-  const ClusterSpec earlier = read_spec_file(path + "/cluster.toml").value_or(ClusterSpec());
-  for (const HostSpec& host : earlier.hosts) {
+  const Fallible<ClusterSpec> earlier = read_spec_file(path + "/cluster.toml");
+  if (!earlier) return failure(earlier.error().what(), "repair the backup's file, or copy the closest version there");
+  for (const HostSpec& host : earlier->hosts) {
     if (host.broker) snapshot.drop_overrides(host.broker->id, host.broker->settings);
   }
 
