@@ -126,7 +126,7 @@ Fallible<void> check_positions(DevCluster& cluster, const std::string& group, co
 
     // With a committed offset, the member skips nothing, whichever client has fetched.
     if (!status.committed.contains(partition) &&
-        !cluster.traffic().positions.has_fetched_since_join(member.id, member.client_id, partition)) {
+        !cluster.traffic().positions.has_fetched_since_join(group, member.client_id, partition)) {
       return failure(fmt::format("member {} of group {} has not fetched {}; an older consumer with its client.id has",
                                  member.id, group, partition.text()),
                      "give each consumer its own client.id, or poll all of them");

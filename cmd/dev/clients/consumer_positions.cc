@@ -5,11 +5,13 @@
 #include "core/kafka/message/consumer_group_heartbeat.h"
 #include "core/kafka/message/join_group.h"
 #include "core/kafka/message/leave_group.h"
+#include "core/kafka/message/list_offsets.h"
 
 namespace kz::dev {
 namespace {
 
 constexpr size_t kDisconnectedMembersMax = 1000;
+constexpr size_t kFirstJoinsMax = 1000;  // for further groups, every fetch with the client id counts
 
 // Returns nullopt if the request has another API, or is malformed.
 template <class Request>
@@ -51,8 +53,6 @@ void ConsumerPositions::on_request(ConnectionKey key, const RequestSummary& requ
   const std::lock_guard held(mutex_);
   ++requests_;
   Connection& connection = connections_[key];
-  const bool is_new_member = (join && request.member_id.empty()) || (heartbeat && heartbeat->member_epoch == 0);
-  if (is_new_member && connection.member_id.empty()) connection.first_join = requests_;
   connection.client_id = client_id;
   connection.broker = broker.id();
   if (!request.member_id.empty()) {
@@ -60,6 +60,11 @@ void ConsumerPositions::on_request(ConnectionKey key, const RequestSummary& requ
     std::erase(disconnected_, std::pair(broker.id(), request.member_id));
   }
 
+  if ((join || heartbeat) && first_joins_.size() < kFirstJoinsMax)
+    first_joins_.try_emplace({join ? join->group_id : heartbeat->group_id, client_id}, requests_);
+  // A consumer that changes from assign() to subscribe() keeps its connection, but looks up a new position.
+  if (header.api_key == kafka::ListOffsetsRequest::kApiKey && connection.reading_since != 0)
+    connection.reading_since = requests_;
   if (const auto fetch = request_as<kafka::FetchRequest>(header, body)) on_fetch(connection, *fetch, broker);
 
   // The remaining requests say which partitions the client still owns.
@@ -82,7 +87,7 @@ void ConsumerPositions::on_fetch(Connection& connection, const kafka::FetchReque
   const broker::MetadataImagePtr image = broker.image();
   const bool incremental = request.session_epoch > 0;
   if (!incremental) connection.last_fetch.clear();
-  if (connection.first_fetch == 0) connection.first_fetch = requests_;
+  if (connection.reading_since == 0) connection.reading_since = requests_;
   connection.read_committed = request.isolation_level == 1;
 
   for (const auto& topic : request.topics) {
@@ -154,16 +159,16 @@ size_t ConsumerPositions::consumers_with_position(const std::string& client_id, 
   return count;
 }
 
-bool ConsumerPositions::has_fetched_since_join(const std::string& member_id, const std::string& client_id,
+bool ConsumerPositions::has_fetched_since_join(const std::string& group, const std::string& client_id,
                                                const TopicPartition& partition) const {
   const std::lock_guard held(mutex_);
-  uint64_t joined = 0, newest_fetcher = 0;
+  const auto first_join = first_joins_.find({group, client_id});
+  const uint64_t joined = first_join != first_joins_.end() ? first_join->second : 0;
   for (const auto& [key, connection] : connections_) {
     if (connection.client_id != client_id) continue;
-    if (connection.member_id == member_id) joined = std::max(joined, connection.first_join);
-    if (connection.fetched.contains(partition)) newest_fetcher = std::max(newest_fetcher, connection.first_fetch);
+    if (connection.reading_since > joined && connection.fetched.contains(partition)) return true;
   }
-  return newest_fetcher > joined;
+  return false;
 }
 
 bool ConsumerPositions::reads_committed(const std::string& client_id, const TopicPartition& partition) const {

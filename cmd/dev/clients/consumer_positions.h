@@ -34,8 +34,8 @@ class ConsumerPositions {
 
   // Returns the number of consumers with this client id that have fetched the partition since it was assigned.
   size_t consumers_with_position(const std::string& client_id, const TopicPartition& partition) const;
-  // Whether one of them began to fetch after this member's client had first joined. The others are other clients.
-  bool has_fetched_since_join(const std::string& member_id, const std::string& client_id,
+  // Whether one of them began to read after this client id had first joined the group. The others are not members.
+  bool has_fetched_since_join(const std::string& group, const std::string& client_id,
                               const TopicPartition& partition) const;
   // Whether the partition is being fetched under this client id, and only with isolation.level=read_committed.
   bool reads_committed(const std::string& client_id, const TopicPartition& partition) const;
@@ -59,8 +59,7 @@ class ConsumerPositions {
     Partitions last_fetch;
     Partitions fetched;  // since the client last gave them up
     bool read_committed = false;
-    // Values of `requests_`, or 0. A client that reconnects names its former member id, and has no first join.
-    uint64_t first_fetch = 0, first_join = 0;
+    uint64_t reading_since = 0;  // `requests_` at its first fetch, or at its last ListOffsets after that
   };
 
   void on_fetch(Connection& connection, const kafka::FetchRequest& request, const broker::Broker& broker);
@@ -69,6 +68,9 @@ class ConsumerPositions {
   mutable std::mutex mutex_;
   uint64_t requests_ = 0;  // counts them, to order the events of different connections
   std::map<ConnectionKey, Connection> connections_;
+  // Values of `requests_`, by group and client id. A later join proves nothing: a consumer can rejoin with a new member
+  // id on a new connection, and still fetch on its old one.
+  std::map<std::pair<std::string, std::string>, uint64_t> first_joins_;
   std::deque<std::pair<BrokerId, std::string>> disconnected_;  // the most recent ones
 };
 

@@ -78,3 +78,26 @@ def test_the_fetch_of_an_older_reader_with_the_same_client_id_does_not_count(clu
     cluster.wait_for_group("billing", poll=lambda: consumer.poll(0.01))
     consumer.close()
     reader.close()
+
+
+def test_a_consumer_that_subscribes_after_assign_counts(cluster):
+    consumer = new_consumer(cluster)
+    consumer.assign([confluent_kafka.TopicPartition("orders", 0, 0)])
+    kzlib.wait_for("its fetch", lambda: cluster.requests("fetch"))
+    consumer.unassign()
+    consumer.subscribe(["orders"])
+    cluster.wait_for_group("billing", poll=lambda: consumer.poll(0.01))
+    consumer.close()
+
+
+@pytest.mark.slow
+def test_a_member_that_rejoins_on_a_new_connection_counts(cluster):
+    """It sets its own position, so it sends no ListOffsets."""
+    consumer = new_consumer(cluster, **{"heartbeat.interval.ms": 100, "session.timeout.ms": 6000})
+    start = confluent_kafka.TopicPartition("orders", 0, 0)
+    consumer.subscribe(["orders"], on_assign=lambda *_: consumer.assign([start]))
+    cluster.wait_for_group("billing", poll=lambda: consumer.poll(0.01))
+    cluster.fault("join-group", drop_response=True, times=1)
+    cluster.evict("billing")
+    cluster.wait_for_group("billing", poll=lambda: consumer.poll(0.01))
+    consumer.close()
