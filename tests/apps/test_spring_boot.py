@@ -25,6 +25,19 @@ CONSUMER_PROPERTIES = {
     "consumer": ["group.protocol=consumer"],
 }
 
+# Spring reads the address once for all subclasses of a base class.
+SHARED_CLUSTER_TEST = """package example;
+abstract class SharedClusterTest {
+  @org.junit.jupiter.api.extension.RegisterExtension static final KzCluster kz = new KzCluster();
+  static final String address = kz.bootstrapServers();
+  @org.junit.jupiter.api.Test void keepsItsAddress() {
+    org.junit.jupiter.api.Assertions.assertEquals(address, kz.bootstrapServers());
+  }
+}
+class FirstTest extends SharedClusterTest {}
+class SecondTest extends SharedClusterTest {}
+"""
+
 
 @pytest.fixture(scope="module")
 def jar(tmp_path_factory):
@@ -43,10 +56,11 @@ def test_the_spring_boot_test_passes_with_the_junit_helper(kz, tmp_path):
     assert (EXAMPLES / "spring-boot" / helper).read_text() == (EXAMPLES / "junit" / helper).read_text()
 
     project = shutil.copytree(EXAMPLES / "spring-boot", tmp_path / "project", ignore=shutil.ignore_patterns("target"))
+    (project / "src/test/java/example/SharedClusterTest.java").write_text(SHARED_CLUSTER_TEST)
     env = {"KZ": str(kz), "TMPDIR": str(tmp_path), "MAVEN_OPTS": " ".join(kzlib.Jvm.command("384M")[1:])}
     result = kzlib.run("mvn", "-B", "test", cwd=project, env=env, timeout=3 * APPLICATION_LIMIT, check=0)
-    assert "Tests run: 1, Failures: 0, Errors: 0, Skipped: 0" in result.stdout
-    assert list(tmp_path.glob("kz-dev-*")) == []
+    assert "Tests run: 3, Failures: 0, Errors: 0, Skipped: 0" in result.stdout
+    kzlib.wait_for("the clusters to end with the JVM", lambda: not list(tmp_path.glob("kz-dev-*")))
 
 
 @pytest.mark.parametrize("protocol", CONSUMER_PROPERTIES)

@@ -28,7 +28,8 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  *
  * <pre>{@code @RegisterExtension final KzCluster kz = new KzCluster("--brokers", "3");}</pre>
  *
- * <p>In an instance field, it gives each test its own cluster. In a static field, the tests of the class share one.
+ * <p>In an instance field, it gives each test its own cluster. In a static field, the tests share one, which runs
+ * until the JVM exits, because Spring keeps an application running and reuses it for other test classes.
  * Without {@code @RegisterExtension}, call {@link #start} and {@link #close}.
  */
 @SuppressWarnings("deprecation") // JUnit before 5.13 closes only a CloseableResource.
@@ -43,7 +44,7 @@ public final class KzCluster
   private Process process; // null unless the cluster is running
   private String ready;
   private InputStream log;
-  private boolean closedByJUnit;
+  private boolean shared;
 
   /** Takes the options of `kz dev`. */
   public KzCluster(String... options) {
@@ -76,7 +77,6 @@ public final class KzCluster
   /** Ends the cluster and deletes its data. A second call does nothing. */
   @Override
   public synchronized void close() throws IOException, InterruptedException {
-    closedByJUnit = false;
     if (process == null) return;
 
     Process ending = process;
@@ -112,13 +112,16 @@ public final class KzCluster
   }
 
   @Override
-  public void beforeAll(ExtensionContext context) {
-    runUntilEndOf(context);
+  public synchronized void beforeAll(ExtensionContext context) {
+    shared = true;
+    start();
   }
 
   @Override
-  public void beforeEach(ExtensionContext context) {
-    runUntilEndOf(context);
+  public synchronized void beforeEach(ExtensionContext context) {
+    start();
+    // JUnit closes a store after all callbacks, so the cluster outlives an application that another extension stops.
+    if (!shared) context.getStore(ExtensionContext.Namespace.GLOBAL).put(this, this);
   }
 
   @Override
@@ -132,13 +135,6 @@ public final class KzCluster
         logged.toString(UTF_8).lines().filter(line -> !line.contains("] INFO ") || line.endsWith("(kz.dev)")).toList();
     System.err.println("The servers' log ends with:");
     lines.stream().skip(Math.max(0, lines.size() - LOG_LINES_SHOWN)).forEach(System.err::println);
-  }
-
-  /** JUnit closes a store after all callbacks, so the cluster outlives an application that another extension stops. */
-  private synchronized void runUntilEndOf(ExtensionContext context) {
-    start();
-    if (!closedByJUnit) context.getStore(ExtensionContext.Namespace.GLOBAL).put(this, this);
-    closedByJUnit = true;
   }
 
   private String send(String operation, HttpRequest.Builder request) throws IOException, InterruptedException {

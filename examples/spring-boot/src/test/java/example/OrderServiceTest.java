@@ -14,13 +14,11 @@ import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.kafka.core.ConsumerFactory;
 import org.springframework.kafka.core.KafkaTemplate;
-import org.springframework.test.annotation.DirtiesContext;
 import org.springframework.test.context.DynamicPropertyRegistry;
 import org.springframework.test.context.DynamicPropertySource;
 
 /** Tests the application against a cluster that fails on command. See README.md. */
 @SpringBootTest
-@DirtiesContext // Stops the application with this class. Otherwise Spring would keep it running without its cluster.
 class OrderServiceTest {
   @RegisterExtension static final KzCluster kz = new KzCluster("--brokers", "3");
 
