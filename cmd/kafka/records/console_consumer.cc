@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <cstdlib>
 
 #include "cmd/cli/command_line.h"
 #include "cmd/kafka/common/grant_hint.h"
@@ -74,7 +75,10 @@ class SilenceHint {
 
     enabled_ = false;
     if (!reason.empty()) return hint(reason);
-    if (!has_records_before(ends) || !source_.empty()) return;
+
+    // Retention may have deleted all earlier records, and an open transaction may hold back later ones.
+    if (distance_to(admin::offset_spec::kEarliest, ends).value_or(0) == 0) return;
+    if (distance_to(admin::offset_spec::kLatest, ends) != 0 || !source_.empty()) return;
     if (group_) {
       return hint("group " + *group_ +
                   " has no unread records in this consumer's partitions; to see the earlier ones, use --from-beginning "
@@ -111,21 +115,25 @@ class SilenceHint {
     return out;
   }
 
-  // A position above zero proves nothing, because retention may have deleted all records before it. Uses its own
-  // connections, so that the request does not wait behind a fetch.
-  bool has_records_before(const Positions& positions) const {
+  // Returns the number of offsets between the positions and `spec`, an offset_spec constant, or nullopt if a lookup
+  // fails. Uses its own connections, so that the request does not wait behind a fetch.
+  std::optional<int64_t> distance_to(int64_t spec, const Positions& positions) const {
     constexpr int32_t kTimeoutMs = 2000;  // no record is printed meanwhile
-    admin::ListOffsetsOptions options{.timestamp = admin::offset_spec::kEarliest};
+    admin::ListOffsetsOptions options{.timestamp = spec};
     for (const auto& [tp, position] : positions) options.partitions.push_back(tp);
 
     ClientSession session(connector_, kafka_.config(), [](const PeerProblem&) {});
     std::optional<admin::Client> client;
-    const auto starts = session.runtime().run(
+    const auto offsets = session.runtime().run(
         [&] { return admin::list_offsets(client.emplace(session.kafka(), kTimeoutMs), options); });
     session.runtime().on_reactor([&] { client.reset(); });
-    return std::ranges::any_of(starts, [&](const auto& start) {
-      return start.second && *start.second >= 0 && *start.second < positions.at(start.first);
-    });
+
+    int64_t total = 0;
+    for (const auto& [tp, offset] : offsets) {
+      if (!offset || *offset < 0) return std::nullopt;
+      total += std::abs(*offset - positions.at(tp));
+    }
+    return total;
   }
 
   RecordSource& source_;
