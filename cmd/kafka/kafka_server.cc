@@ -407,7 +407,6 @@ std::expected<BrokerSetup, std::vector<config::ConfigProblem>> read_broker_setup
   }
   out.options.properties = out.kraft ? out.kraft->broker : std::move(*properties);
   KZ_TRY(out.loaded, server::validate_broker_config(out.options.properties, storage::posix_fs()));
-  out.loaded.warnings.insert(out.loaded.warnings.end(), out.overridden.begin(), out.overridden.end());
   if (auto ok = read_logins(out.options, out.kraft.has_value()); !ok) return reject(ok.error().text());
   return out;
 }

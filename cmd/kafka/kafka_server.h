@@ -17,7 +17,7 @@ struct BrokerSetup {
   config::LoadedConfig loaded;
   std::optional<config::KraftNode> kraft;  // if process.roles is set; options.properties is then its translation
   std::vector<std::string> environment;    // the variables that were applied over the file, as NAME=value
-  std::vector<std::string> overridden;     // those of loaded.warnings that the broker cannot derive from its options
+  std::vector<std::string> overridden;     // warnings of the lines of the file that later lines override
 };
 // Merges the file ("" = none), the environment and --override, in increasing order of precedence.
 Fallible<config::ServerProperties> read_server_properties(const std::string& file, const config::ConfigMap& overrides);

@@ -67,3 +67,6 @@ def test_repeated_key_of_a_broker(dev, tmp_path):
     log = broker_log(dev, tmp_path, "num.partitions=2", "num.partitions=3", "num.partitions=3")
     assert "server.cfg:1: num.partitions is ignored here, because line 3 sets it again" in log
     assert "server.cfg:2:" not in log
+
+    report = kzlib.run(dev.kz, "doctor", tmp_path / "server.cfg").stdout
+    assert report.count("num.partitions is") == 1
