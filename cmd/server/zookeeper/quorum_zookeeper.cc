@@ -71,8 +71,10 @@ zab::PeerOptions peer_options(const ServerContext& context, const zk::DataTree& 
   }
 
   peer.tick = ms(config.tick_time_ms);
-  peer.init_limit = config.init_limit;
-  peer.sync_limit = config.sync_limit;
+  // ZAB multiplies the tick by these limits, which must not exceed the longest Duration that ms() returns.
+  const int64_t ticks_max = ms(INT64_MAX) / ms(std::max(config.tick_time_ms, 1));
+  peer.init_limit = static_cast<int32_t>(std::min<int64_t>(config.init_limit, ticks_max));
+  peer.sync_limit = static_cast<int32_t>(std::min<int64_t>(config.sync_limit, ticks_max));
   peer.election.notification_interval_min = ms(config.fle_min_notification_ms);
   peer.election.notification_interval_max = ms(config.fle_max_notification_ms);
   peer.leader.force_snapshot_sync = config.force_snapshot_sync;

@@ -19,7 +19,8 @@ namespace {
 constexpr Duration kReauthIntervalMin = ms(1000);  // minimum interval between re-authentications
 constexpr int kApiVersionsRequestsMax = 8;         // before authentication; clients need at most two (KIP-511)
 constexpr size_t kNonceRandom = 24;
-constexpr int64_t kLoginMaxMs = int64_t{100} * 365 * 24 * 3600 * 1000;  // caps tokens that never expire
+// The longest session lifetime that a client is told. With Long.MaxValue, librdkafka authenticates again at once.
+constexpr int64_t kLoginMaxMs = int64_t{100} * 365 * 24 * 3600 * 1000;
 
 template <class Response>
 Chain encode_sasl_response(const kafka::RequestHeader& header, const Response& response) {
@@ -190,8 +191,8 @@ Fallible<void> Authenticator::finish_authentication(const sasl::Identity& peer, 
     lifetime = lifetime > 0 ? std::min(lifetime, left) : left;
   }
   expires_.reset();
-  if (peer.expires_ms || mechanism_->max_reauth_ms > 0) expires_ = now.mono + ms(std::min(lifetime, kLoginMaxMs));
-  lifetime_ms_ = lifetime;
+  if (peer.expires_ms || mechanism_->max_reauth_ms > 0) expires_ = now.mono + ms(lifetime);
+  lifetime_ms_ = std::min(lifetime, kLoginMaxMs);
 
   if (!authenticated_) identity_ = peer;
   authenticated_ = true;

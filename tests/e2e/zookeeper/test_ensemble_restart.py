@@ -160,3 +160,13 @@ def test_idle_connections_time_out_while_there_is_no_leader(three):
     with socket.create_connection(("127.0.0.1", three[0].port), timeout=9) as s:  # the default is 10 s
         assert s.recv(1) == b""  # closed by the server; the client's own timeout would raise
         assert time.monotonic() - begun > 0.3
+
+
+@pytest.mark.slow
+def test_an_ensemble_keeps_its_leader_with_the_largest_limits(kz, tmp_path):
+    limits = "initLimit=2147483647\nsyncLimit=2147483647\n"
+    with Ensemble(kz, tmp_path, dict.fromkeys((1, 2, 3), "kz"), extra=limits, tick_ms=5000) as e:
+        leader = e[e.start().wait_serving()]
+        zxid = leader.srvr("Zxid")
+        time.sleep(5)  # a tick, in which each server checks the limits
+        assert leader.srvr("Zxid") == zxid

@@ -152,6 +152,14 @@ TEST_CASE("a connection is closed unless it re-authenticates within connections.
   CHECK(late->closed);
 }
 
+TEST_CASE("a client can convert the longest session lifetime to nanoseconds") {
+  LoginFixture f(ConfigMap{{"connections.max.reauth.ms", "9223372036854775807"}});
+  CHECK(f.handshake("PLAIN") == ErrorCode::kNone);
+  const int64_t lifetime_ms = f.authenticate("\0bob\0builder"sv).session_lifetime_ms;
+  CHECK(lifetime_ms > INT32_MAX);
+  CHECK(lifetime_ms < INT64_MAX / 1'000'000);
+}
+
 TEST_CASE("ssl.principal.mapping.rules maps a certificate to a principal") {
   DataFixture f(ConfigMap{{"ssl.principal.mapping.rules", "RULE:^CN=(.*?),O=kz$/$1/L"}});
   auto settings = listener_security(f.broker->configs(), {}, {"SSL", "SSL", "", 9093});
