@@ -350,8 +350,10 @@ void Consumer::on_fetched(const TopicPartition& tp, Partition& p, BrokerId node,
     p.not_before = now() + ms(config_.retry_backoff_ms);
     client_.request_metadata();
   };
-  // The time that the broker held the fetch before its first error is no part of a stall.
-  if (p.last_error == ErrorCode::kNone) p.progressed = now();
+  // The time that the broker held the fetch before its first error is no part of a stall. In a rolling restart, each
+  // new leader epoch ends a held fetch with an error, and there may be no success in between.
+  const bool new_epoch = std::exchange(p.epoch_at_response, leader_epoch(tp)) != leader_epoch(tp);
+  if (p.last_error == ErrorCode::kNone || new_epoch) p.progressed = now();
   p.last_error = data.error_code;
   const GroupMember::Position epoch_end{data.diverging_epoch.end_offset, data.diverging_epoch.epoch};
   const bool diverged = data.error_code == ErrorCode::kNone && epoch_end.offset >= 0;

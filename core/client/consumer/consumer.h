@@ -119,8 +119,9 @@ class Consumer {
     bool drained = false;
     bool needs_leader = false;  // a follower has reported a divergence, which only the leader can confirm
     uint64_t generation = 0;    // see generation(); also discards stale responses
-    TimePoint progressed;       // when it was assigned, or last had a success or the first error after one
+    TimePoint progressed;       // when it was assigned, or last had a success or a new error
     kafka::ErrorCode last_error = kafka::ErrorCode::kNone;  // of the last response
+    LeaderEpoch epoch_at_response = -1;                     // in the metadata, when the last fetch ended
   };
 
   void take_assignment(const std::vector<TopicPartition>& partitions);

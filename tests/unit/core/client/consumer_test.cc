@@ -308,6 +308,11 @@ TEST_CASE("a fetch error is a stall if it lasts, but not while the broker holds 
   const auto waits = f.client->waits(ms(2000));
   REQUIRE(waits.size() == 1);
   CHECK(waits[0].error == ErrorCode::kFencedLeaderEpoch);
+
+  // The same error in a new epoch is a new one.
+  ++f.brokers.cluster.topics.at(0).partitions.at(0).leader_epoch;
+  f.executor.advance(ms(400));
+  CHECK(f.client->waits({}).empty());
 }
 
 TEST_CASE("with the largest max.poll.interval.ms, a join outlasts request.timeout.ms") {
