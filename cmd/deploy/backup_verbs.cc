@@ -40,7 +40,11 @@ Fallible<int> run_restore(const VerbCall& call) {
 
   // The snapshot has the dynamic settings that `apply` made from the file of that time. They would override today's
   // file, even if it no longer has their keys.
-  const Fallible<ClusterSpec> earlier = read_spec_file(path + "/cluster.toml");
+  const std::string copy = path + "/cluster.toml";
+  const Fallible<std::string> text = read_spec_text(copy);
+  // Its relative directories do not refer to the backup, whose name may have characters that they must not have.
+  const Fallible<ClusterSpec> earlier =
+      text ? parse_spec(*text, {copy, "/cluster", "/home"}) : std::unexpected(text.error());
   if (!earlier) return failure(earlier.error().what(), "repair the backup's file, or copy the closest version there");
   for (const HostSpec& host : earlier->hosts) {
     if (host.broker) snapshot.drop_overrides(host.broker->id, host.broker->settings);

@@ -55,6 +55,9 @@ def test_a_rejected_restore_changes_nothing(cluster, tmp_path):
     assert "repair the backup's file" in rejected(tmp_path / "stopped", "--yes")
     (tmp_path / "stopped/cluster.toml").write_text(text)
     assert "--yes" in rejected(tmp_path / "stopped")
+    timed = shutil.copytree(tmp_path / "stopped", tmp_path / "at-18:00")
+    (timed / "cluster.toml").write_text(text.replace(f"{cluster.dir}/", ""))  # relative directories
+    assert "--yes" in rejected(timed)
     (snapshot,) = (tmp_path / "stopped").glob("snapshot.*")
     snapshot.write_bytes(snapshot.read_bytes().replace(b"later", b"LATER"))
     assert "is corrupt" in rejected(tmp_path / "stopped", "--yes")
