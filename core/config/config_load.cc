@@ -226,6 +226,7 @@ std::expected<LoadedConfig, ConfigProblem> load_config(const ServerProperties& p
     if (config->authorizer_class_name.empty() || !name.starts_with("authorizer.zookeeper.ssl.")) continue;
     // The key store only identifies the client. An error would print a password.
     if (name.contains(".keystore.") || name.ends_with(".password")) continue;
+    if (value == "false") continue;  // each boolean key turns a protection on
     const std::string broker_key = name.substr(name.find('.') + 1);
     const auto of_broker = properties.values.find(broker_key);
     if (of_broker != properties.values.end() && of_broker->second == value) continue;

@@ -246,7 +246,7 @@ void map_broker_security(Mapper& mapper, ServerPlan& broker, const std::vector<k
 
   const bool unprotected =
       std::ranges::all_of(listeners, [](const auto& l) { return l.security_protocol == "PLAINTEXT"; });
-  if (unprotected && mapper.take_flag({"ALLOW_PLAINTEXT_LISTENER"}) == false)
+  if (unprotected && mapper.is_off("ALLOW_PLAINTEXT_LISTENER"))
     mapper.reject("ALLOW_PLAINTEXT_LISTENER is off, but no listener uses TLS or SASL. Configure one, or set it to yes");
 }
 

@@ -76,12 +76,16 @@ std::optional<Setting> Mapper::take(Names names) {
   return first;
 }
 
+static bool means_no(std::string_view value) { return value == "no" || value == "false" || value == "0"; }
+
+bool Mapper::is_off(const std::string& name) const { return means_no(lower(trim(peek(name)))); }
+
 std::optional<bool> Mapper::take_flag(Names names) {
   const auto setting = take(names);
   if (!setting) return std::nullopt;
   const std::string value = lower(trim(setting->value));
   if (value == "yes" || value == "true" || value == "1") return true;
-  if (value == "no" || value == "false" || value == "0") return false;
+  if (means_no(value)) return false;
   reject("{}={}: expected yes or no", setting->source, setting->value);
   return std::nullopt;
 }

@@ -27,6 +27,8 @@ class Mapper {
 
   // Returns a variable without taking it; empty if it is not set.
   std::string peek(const std::string& name) const;
+  // Whether a variable is no, false or 0. Does not take it.
+  bool is_off(const std::string& name) const;
   std::vector<std::string> unread() const;
   // All names that a step has asked for.
   const std::set<std::string>& known() const { return known_; }

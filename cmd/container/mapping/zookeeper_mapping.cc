@@ -180,7 +180,7 @@ void map_bitnami_users(Mapper& mapper, Settings& config, bool has_jaas_file) {
     if (mapper.take({users}))
       reject_unused_users(mapper, fmt::format("{} is set, but {} is not", users, feature), "ALLOW_ANONYMOUS_LOGIN");
   }
-  if (!authenticates && mapper.take_flag({"ALLOW_ANONYMOUS_LOGIN"}) == false)
+  if (!authenticates && mapper.is_off("ALLOW_ANONYMOUS_LOGIN"))
     mapper.reject("ALLOW_ANONYMOUS_LOGIN is off, but so is ZOO_ENABLE_AUTH. Set one of them to yes");
 
   if (mapper.take_flag({"ZOO_ENABLE_QUORUM_AUTH"}).value_or(false)) {

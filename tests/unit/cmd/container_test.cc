@@ -117,6 +117,7 @@ TEST_CASE("container: names and precedence") {
     {"not a client's setting", "KAFKA_INTER_BROKER_SECURITY_PROTOCOL=SSL", "error: KAFKA_INTER_BROKER_SECURITY_PROTOCOL is a security setting"},
     {"a client's setting", "KAFKA_CFG_SECURITY_PROTOCOL=SSL", "note: No effect (it is a setting of clients)"},
     {"properties beside the heap size", "KAFKA_HEAP_OPTS=-Xmx1g -Da=b", "note: No effect (kz has no JVM): the options other than -D in KAFKA_HEAP_OPTS"},
+    {"a confirmation in quotes", "ALLOW_PLAINTEXT_LISTENER='yes'", "note: No effect (kz accepts clients without a login"},
     {"no confirmation", "ALLOW_PLAINTEXT_LISTENER=no", "error: ALLOW_PLAINTEXT_LISTENER is off"},
     {"options in a file", "KAFKA_OPTS_FILE=/run/opts", "error: KAFKA_OPTS_FILE is not supported"},
     {"no meaning", "KAFKA_HEAP_OPTS=-Xmx1g\nKAFKA_JMX_PORT=1\nJMX_PORT=1\nKAFKA_CONFLUENT_BALANCER_ENABLE=x\nZOO_MY_ID=1\nKAFKA_OPTS=-javaagent:a",

@@ -384,6 +384,7 @@ TEST_CASE("TLS settings that only the authorizer's ZooKeeper connection has are 
   CHECK(problem(authorizer + tls).contains("set zookeeper.ssl.client.enable instead"));
   CHECK(problem(authorizer + tls + "zookeeper.ssl.client.enable=true\n").empty());
   CHECK(problem(tls).empty());
+  CHECK(problem(authorizer + "authorizer.zookeeper.ssl.client.enable=false\n").empty());
 }
 
 TEST_CASE("every unimplemented key has a specific explanation") {
