@@ -44,7 +44,7 @@ Snapshots::Snapshots(net::Reactor& reactor, storage::zk::DataDir& data_dir, cons
       rng_(rng),
       metrics_(metrics),
       snap_count_(std::max<int64_t>(config.snap_count, 2)),
-      snap_bytes_(config.snap_size_limit_kb * 1024),
+      snap_bytes_(std::clamp<int64_t>(config.snap_size_limit_kb, 0, INT64_MAX / 1024) * 1024),
       purge_keep_(std::max(config.autopurge_snap_retain_count, storage::zk::kSnapshotsKeptMin)),
       purge_interval_h_(config.autopurge_purge_interval_h) {
   reset_counters();

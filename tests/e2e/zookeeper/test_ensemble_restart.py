@@ -164,7 +164,7 @@ def test_idle_connections_time_out_while_there_is_no_leader(three):
 
 @pytest.mark.slow
 def test_an_ensemble_keeps_its_leader_with_the_largest_limits(kz, tmp_path):
-    limits = "initLimit=2147483647\nsyncLimit=2147483647\n"
+    limits = "initLimit=2147483647\nsyncLimit=2147483647\nsnapSizeLimitInKb=9223372036854775807\n"
     with Ensemble(kz, tmp_path, dict.fromkeys((1, 2, 3), "kz"), extra=limits, tick_ms=5000) as e:
         leader = e[e.start().wait_serving()]
         zxid = leader.srvr("Zxid")
