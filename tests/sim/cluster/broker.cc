@@ -154,14 +154,14 @@ void SimBroker::check(broker::Partition& partition) {
     if (!seen.directory.empty() && directory != seen.directory) ++moved_;
     seen.directory = std::move(directory);
   }
-  if (scenario_.has_retention() && start <= committed_.end(tp)) committed_.allow_deletion(tp, start);
-  if (start > committed_.deletable_below(tp) && !scenario_.cleaner_removes_records(tp.topic))
+  if (scenario_.has_retention() && start <= committed_.highest_end(tp)) committed_.allow_deletion(tp, start);
+  if (start > committed_.deletable_below(tp) && !committed_.cleaner_removes_records(tp))
     return committed_.fail(fmt::format("{}: broker {} deleted the records below {}", tp.text(), id_, start));
   check_role(partition, state, seen);
   // If an epoch was compacted away before the leader copied its log, a follower that lags in that epoch truncates to
   // the start of the epoch. A truncation into a gap, as after an unclean election, goes back to the start of the gap.
   const bool lags_in_cleaned_log =
-      scenario_.cleaner_removes_records(tp.topic) && !state.is_leader &&
+      committed_.cleaner_removes_records(tp) && !state.is_leader &&
       (seen.high_watermark < committed_.end(tp) || seen.high_watermark >= committed_.first_loss(tp));
   // A log restarts at the base offset of the batch that contains the leader's log start offset.
   const bool was_deleted = seen.high_watermark <= committed_.deletable_below(tp);

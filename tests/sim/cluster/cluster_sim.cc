@@ -272,7 +272,8 @@ void ClusterSim::check_repeats() {
 void ClusterSim::check_logs(const TopicPartition& tp) {
   const StoredLog expected = committed_.log(tp);
   // A value that was given up may have caused the cleaner to remove an earlier one.
-  const Offset from = std::max(committed_.deletable_below(tp), scenario_.shared_keys ? committed_.last_loss(tp) : 0);
+  const Offset from =
+      std::max(committed_.deletable_below(tp), committed_.cleaner_removes_records(tp) ? committed_.last_loss(tp) : 0);
   const std::vector<BrokerId> replicas = zk_.replicas(tp);
   for (const BrokerId id : replicas) {
     const StoredLog log = brokers_[id]->contents(tp.partition);
@@ -382,7 +383,7 @@ void ClusterSim::check_deletion(SimBroker& owner, const TopicPartition& tp, cons
         const auto kept = copy.lower_bound(entry.first);
         if (kept == copy.end()) return false;
         return same_origin(kept->second, entry.second) ||
-               (kept->first > entry.first && scenario_.cleaner_removes_records(tp.topic));
+               (kept->first > entry.first && committed_.cleaner_removes_records(tp));
       });
     }
   }

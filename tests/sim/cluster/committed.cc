@@ -17,6 +17,15 @@ Offset Committed::end(const TopicPartition& tp) const {
   return batches.empty() ? 0 : batches.rbegin()->first + 1;
 }
 
+Offset Committed::highest_end(const TopicPartition& tp) const {
+  const auto& batches = history(tp).ever_committed;
+  return batches.empty() ? 0 : batches.rbegin()->first + 1;
+}
+
+bool Committed::cleaner_removes_records(const TopicPartition& tp) const {
+  return scenario_.cleaner_removes_records(tp.topic) || history(tp).has_duplicates;
+}
+
 Offset Committed::deletable_below(const TopicPartition& tp) const {
   const auto it = deletable_below_.find(tp);
   return it == deletable_below_.end() ? 0 : it->second;
@@ -49,12 +58,12 @@ std::vector<TopicPartition> Committed::partitions() const {
 }
 
 bool Committed::matches(const TopicPartition& tp, const Batch& batch, std::string_view bytes) const {
-  return scenario_.cleaner_removes_records(tp.topic) ? same_origin(batch.bytes, bytes) : batch.bytes == bytes;
+  return cleaner_removes_records(tp) ? same_origin(batch.bytes, bytes) : batch.bytes == bytes;
 }
 
 bool Committed::fits_compacted_gap(const TopicPartition& tp, const kafka::BatchView& batch) const {
   const History& known = history(tp);
-  if (!scenario_.cleaner_removes_records(tp.topic) || batch.base_offset() < known.first_loss) return false;
+  if (!cleaner_removes_records(tp) || batch.base_offset() < known.first_loss) return false;
   const auto next = known.batches.lower_bound(batch.base_offset());
   if (next == known.batches.end() || next->second.view().base_offset() <= batch.last_offset()) return false;
   if (next != known.batches.begin() && std::prev(next)->second.view().leader_epoch() > batch.leader_epoch())
@@ -66,7 +75,7 @@ bool Committed::fits_compacted_gap(const TopicPartition& tp, const kafka::BatchV
 }
 
 Offset Committed::held(const TopicPartition& tp, const StoredLog& log) const {
-  const Offset deletable = scenario_.cleaner_removes_records(tp.topic) ? INT64_MAX : deletable_below(tp);
+  const Offset deletable = cleaner_removes_records(tp) ? INT64_MAX : deletable_below(tp);
   Offset out = 0;
   for (const auto& [last, batch] : history(tp).batches) {
     const auto stored = log.find(batch.view().base_offset());
@@ -93,7 +102,7 @@ std::optional<std::string> Committed::objection_to_loss(const TopicPartition& tp
     if (written_in < log.last_epoch && log.last_epoch < it->second.committed_in) continue;
     if (it->first < best && !excused) return fmt::format("the disk of broker {} has them up to {}", holder, best);
     if (known.destroyed.contains({it->first, written_in})) return std::nullopt;
-    if (!scenario_.cleaner_removes_records(tp.topic) || it->first + 1 == end(tp))
+    if (!cleaner_removes_records(tp) || it->first + 1 == end(tp))
       return fmt::format("no fault destroyed offset {}", it->first);
   }
   return std::nullopt;
@@ -110,9 +119,8 @@ void Committed::leads(BrokerId broker, const TopicPartition& tp, LeaderEpoch epo
   if (std::next(it) != known.leaders.end()) return;
   // An unclean election may replace a leader that still runs, and that commits more records before it notices.
   // A log may continue with records that were given up before, for which its cleaner has removed the last known ones.
-  const bool continues = scenario_.cleaner_removes_records(tp.topic) && known.first_loss != INT64_MAX &&
-                         !known.batches.empty() && log.end > end(tp) &&
-                         log.last_epoch == known.batches.rbegin()->second.view().leader_epoch();
+  const bool continues = cleaner_removes_records(tp) && known.first_loss != INT64_MAX && !known.batches.empty() &&
+                         log.end > end(tp) && log.last_epoch == known.batches.rbegin()->second.view().leader_epoch();
   const bool lacks_records = log.held < end(tp) && !continues;
   if (!lacks_records && !(scenario_.elects_uncleanly() && first && epoch > 0)) return;
   if (const auto objection = objection_to_loss(tp, log, it == known.leaders.begin() ? -1 : std::prev(it)->first)) {
@@ -151,14 +159,26 @@ void Committed::holds(BrokerId broker, LeaderEpoch leads_in, const TopicPartitio
     return fail(fmt::format("{}: the high watermark of follower {} passes offset {}, which no leader committed",
                             tp.text(), broker, first));
   }
-  if (first > std::max(end(tp), deletable_below(tp)) && !scenario_.cleaner_removes_records(tp.topic)) {
+  if (first > std::max(end(tp), deletable_below(tp)) && !cleaner_removes_records(tp)) {
     return fail(
         fmt::format("{}: broker {} commits offset {}, leaving a gap after {}", tp.text(), broker, first, end(tp)));
   }
+  if (tp.topic == kTopic) note_duplicates(tp, bytes);
   known.batches[view.last_offset()] = {std::string(as_text(bytes)), leads_in};
   known.ever_committed.emplace(view.last_offset(), as_text(bytes));
   size_ += static_cast<size_t>(view.count());
   exposes(tp, bytes);
+}
+
+void Committed::note_duplicates(const TopicPartition& tp, Bytes batch) {
+  History& known = histories_[tp];
+  each_record(batch, [&](const std::string&, Offset at, const std::string& value) {
+    const auto [entry, is_new] = known.offset_of_value.try_emplace(value, at);
+    // The earlier copy may have been given up since.
+    const auto earlier = known.batches.lower_bound(std::exchange(entry->second, at));
+    if (is_new || intact(tp) || earlier == known.batches.end()) return;
+    if (earlier->second.bytes.contains(value)) known.has_duplicates = true;
+  });
 }
 
 void Committed::exposes(const TopicPartition& tp, Bytes batch) {

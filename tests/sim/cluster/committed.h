@@ -52,6 +52,7 @@ class Committed {
   // Returns the offset up to which `log` has the committed records.
   Offset held(const TopicPartition& tp, const StoredLog& log) const;
   Offset end(const TopicPartition& tp) const;
+  Offset highest_end(const TopicPartition& tp) const;  // includes the records that were given up
   Offset acknowledged_end(const TopicPartition& tp) const { return history(tp).acknowledged_end; }
   Offset deletable_below(const TopicPartition& tp) const;
   // Committed records were given up from this offset on, so a replica may have others there. INT64_MAX if none were.
@@ -59,6 +60,8 @@ class Committed {
   Offset last_loss(const TopicPartition& tp) const { return history(tp).last_loss; }  // the highest such offset, or 0
   // True if no record was given up or deleted. Otherwise a leader may have forgotten a producer.
   bool intact(const TopicPartition& tp) const;
+  // Whether compaction can remove records. With unique keys, that takes a retry that a loss has made a duplicate.
+  bool cleaner_removes_records(const TopicPartition& tp) const;
   // False for a log of a deleted topic.
   bool is_current(std::string_view topic, kafka::Uuid id) const { return topic != kTopic || id == topic_id_; }
   StoredLog log(const TopicPartition& tp) const;
@@ -88,12 +91,15 @@ class Committed {
     std::map<LeaderEpoch, BrokerId> leaders;
     std::map<LeaderEpoch, Offset> epoch_starts;
     std::set<std::pair<Offset, LeaderEpoch>> destroyed;  // last offsets and epochs of batches
+    std::map<std::string, Offset> offset_of_value;       // where each was last committed
+    bool has_duplicates = false;
     Offset acknowledged_end = 0;
     Offset first_loss = INT64_MAX;
     Offset last_loss = 0;
     LeaderEpoch loss_epoch = -1;  // of the last leader that lacked records
   };
   const History& history(const TopicPartition& tp) const;
+  void note_duplicates(const TopicPartition& tp, Bytes batch);
   bool matches(const TopicPartition& tp, const Batch& batch, std::string_view bytes) const;
   // After a loss, the history is learned again from the new leader, without the batches that its cleaner has removed.
   // Returns whether `batch` can be one of those: it fits into a gap by its offsets and by its leader epoch.
