@@ -139,7 +139,7 @@ fuzz-minimize: packages-clang ## Save the inputs that `make fuzz` has found in t
 fuzz-short:
 	@$(MAKE) --no-print-directory fuzz TIME=10
 
-bench: packages-release packages-deploy $(if $(B),packages-containers) ## Measure kz and write docs/benchmarks.md, or run one script: make bench [B=tls]
+bench: packages-release packages-deploy packages-distance $(if $(B),packages-containers) ## Measure kz and write docs/benchmarks.md, or run one script: make bench [B=tls]
 	@scripts/test.sh bench
 
 golden: packages-interop ## Record the golden test data again from Apache's programs

@@ -108,8 +108,8 @@ def outage_seconds(client, cluster, sig):
     return json.loads(printed)["outage_s"]
 
 
-def measure(kz, system, rounds):
-    """Yields (metric, value)."""
+def measure(kz, system, rounds, signals=(signal.SIGKILL, signal.SIGSTOP)):
+    """Yields (metric, value). `signals` are sent to the leader, to measure the pause that each causes."""
     kzlib.Jvm.as_shipped = True
     client = [go_program("coordination"), f"-etcd={system == 'etcd'}", f"-keys={KEYS}"]
     with (
@@ -139,7 +139,7 @@ def measure(kz, system, rounds):
             yield "writes_s", writes["requests_s"]
             yield "write_cpu_us", writes["cpu_us"]
             yield "reads_s", load("get", members, IN_FLIGHT)["requests_s"]
-        for sig in signal.SIGKILL, signal.SIGSTOP:
+        for sig in signals:
             for _ in range(rounds):
                 yield f"{sig.name}_s", outage_seconds(client, cluster, sig)
 

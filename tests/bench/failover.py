@@ -70,13 +70,14 @@ class Stream:
 
 
 @contextlib.contextmanager
-def start_cluster(kz, implementation, heap=kzlib.Jvm.shipped_heap):
+def start_cluster(kz, implementation, heap=kzlib.Jvm.shipped_heap, properties=()):
     kzlib.Jvm.as_shipped = True
     with (
         unittest.mock.patch.object(kzlib.Jvm, "shipped_heap", heap),
         tempfile.TemporaryDirectory(prefix="kz-bench-") as directory,
     ):
-        cluster = Cluster(kz, directory, [implementation] * 3, "zookeeper.session.timeout.ms=18000\n")
+        lines = "".join(f"{line}\n" for line in ("zookeeper.session.timeout.ms=18000", *properties))
+        cluster = Cluster(kz, directory, [implementation] * 3, lines)
         with contextlib.closing(cluster):
             yield cluster
 
@@ -124,12 +125,12 @@ def time_failover(cluster, victim, sig, topics):
     return leaders, seconds_until(start, others, topics, lambda p: has_leader(p) and victim.id not in p["IsrNodes"])
 
 
-def measure_leader(kz, implementation, rounds):
+def measure_leader(kz, implementation, rounds, metrics=("stop_s", "kill_s", "freeze_s"), properties=()):
     """Yields (metric, value)."""
-    with start_cluster(kz, implementation) as cluster:
+    with start_cluster(kz, implementation, properties=properties) as cluster:
         cluster.create_topic("t")
         for _ in range(rounds):
-            for metric in "stop_s", "kill_s", "freeze_s":
+            for metric in metrics:
                 cluster.wait_in_sync("t")
                 leader = cluster.brokers[cluster.partitions("t")[0][0]]
                 if metric == "freeze_s":  # a producer's pause would be its own request timeout

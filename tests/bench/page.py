@@ -11,6 +11,7 @@ import statistics
 import machine
 
 RATES = 1000, 5000, 20000, 50000  # records/s of the plots
+ROUND_TRIP_MS = 2  # of network.py
 SYSTEMS = {"kz": "kz", "apache": "Apache", "etcd": "etcd"}
 PER_SECOND = "records_s", "txn_s", "writes_s", "reads_s"  # more is better; of all other metrics, less
 
@@ -72,6 +73,13 @@ TABLES = {  # name in page.md: {metric: label}
         "zookeeper.memory_mb": "Memory of a server with 100,000 keys",
         "zookeeper.SIGKILL_s": "Pause in writes after `kill -9` of the ensemble's leader",
         "zookeeper.SIGSTOP_s": "Pause in writes after the ensemble's leader goes silent",
+    },
+    "network": {
+        "network.flood.records_s": "On a network: peak throughput, writing records of 1 KiB",
+        "network.sync-1.records_s": "On a network: records of one producer that waits for each acknowledgment",
+        "network.kill_s": "On a network: producer pause after `kill -9` of the leader",
+        "network.write_ms": "On a network: median latency of single writes to ZooKeeper's leader",
+        "network.writes_s": "On a network: ZooKeeper's writes, 200 in flight",
     },
 }
 LABELS = {metric: label for table in TABLES.values() for metric, label in table.items()}
@@ -206,7 +214,11 @@ def write(repository, samples, setup):
     """`setup` has the values of page.md that describe the machine and the versions."""
     template = pathlib.Path(__file__).with_name("page.md").read_text()
     tables = {name: table(samples, metrics) for name, metrics in TABLES.items()}
-    tables |= {"floor": floor_table(samples), "disturbed_share": machine.DISTURBED_SHARE}
+    tables |= {
+        "floor": floor_table(samples),
+        "disturbed_share": machine.DISTURBED_SHARE,
+        "round_trip_ms": ROUND_TRIP_MS,
+    }
     docs = repository / "docs"
     (docs / "benchmarks.md").write_text(template.format(**setup, **tables, not_ahead=not_ahead(samples)))
     plot(samples, docs / "images/latency.svg", "End-to-end latency (ms)", {", p99": "p99_ms", ", median": "p50_ms"})

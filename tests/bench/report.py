@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """`make bench`: measures a release binary beside Apache's servers and etcd, and writes docs/benchmarks.md, its plots
-and the README's table. It needs root, and an otherwise idle machine for about an hour.
+and the README's table. It needs root, and an otherwise idle machine for about 90 minutes.
 
 The samples of each finished part are kept in build/bench, so an interrupted run with the same binary resumes. Delete
 them after a change to a measurement."""
@@ -13,7 +13,9 @@ import json
 import os
 import pathlib
 import re
+import subprocess
 import sys
+import tempfile
 import time
 
 import coordination
@@ -33,21 +35,23 @@ WORKLOADS = {f"rate-{rate}": fleet.Workload(rate=rate) for rate in page.RATES} |
 KAFKA = {"kz": "kz", "apache": fleet.APACHE}  # a column of the page: its implementation
 
 
-def undisturbed(measure, workload):
+def undisturbed(measure, workload, on_loopback=True):
     """Calls measure() until the machine has not disturbed it. Returns the last result, with the cause if it has."""
+    saturates_cores = workload.is_peak and on_loopback  # on a network, a peak also waits for round trips
     for _ in range(ATTEMPTS):
         result = measure()
-        result["disturbed"] = machine.disturbance(result, ["steal", "iowait"] + ["idle"] * workload.is_peak)
+        result["disturbed"] = machine.disturbance(result, ["steal", "iowait"] + ["idle"] * saturates_cores)
         if not result["disturbed"]:
             break
     return result
 
 
-def measure_load(kz):
+def measure_load(kz, names=WORKLOADS, properties=(), on_loopback=True):
     """kz, Apache Kafka and the floor alternate, because the speed of a virtual machine drifts."""
     args = fleet.parse_arguments(
         [kz, "--apache-warm=1800", "--seconds=5", "--warm=2", "--property=log.segment.delete.delay.ms=500"]
     )
+    args.property += properties
     with fleet.start_cluster(kz, fleet.APACHE, args.property) as apache:
 
         def run(system, name):
@@ -62,13 +66,14 @@ def measure_load(kz):
         apache.create_coordinator_topics()
         if not fleet.warm_up_jvms(args, apache):
             sys.exit(1)
-        for name, workload in WORKLOADS.items():
+        for name in names:
+            workload = WORKLOADS[name]
             for _ in range(8 if workload.is_peak else 0):  # zstd, TLS and large batches have code of their own
                 result = run("apache", name)
                 if result["jit_us"] < fleet.WARM_JIT_SHARE * result["cpu_us"]:
                     break
-            for system in [*KAFKA, *["floor"] * (name == "flood")] * ROUNDS:
-                result = undisturbed(lambda: run(system, name), workload)
+            for system in [*KAFKA, *["floor"] * (name == "flood" and on_loopback)] * ROUNDS:
+                result = undisturbed(lambda: run(system, name), workload, on_loopback)
                 print(f"{time.strftime('%T')} {name}, {system}: {result['records_s']:,.0f} records/s", flush=True)
                 if result.get("jit_us", 0) > machine.DISTURBED_SHARE * result["cpu_us"]:
                     result["disturbed"] = "JIT compilation"
@@ -137,6 +142,14 @@ def measure_tools(kz):
             yield system, "command_ms", 1000 * (time.monotonic() - start)
 
 
+def measure_network(kz):
+    """Runs network.py as a process of its own, because the delay applies to a whole network namespace."""
+    with tempfile.NamedTemporaryFile("r") as samples:
+        script = pathlib.Path(__file__).with_name("network.py")
+        subprocess.run([sys.executable, script, kz, "--json", samples.name], check=True)
+        return json.load(samples)
+
+
 PARTS = {
     "load": measure_load,
     "leader": measure_leader,
@@ -144,6 +157,7 @@ PARTS = {
     "host": measure_host,
     "zookeeper": measure_zookeeper,
     "tools": measure_tools,
+    "network": measure_network,
 }
 
 

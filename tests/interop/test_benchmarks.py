@@ -127,6 +127,7 @@ def test_the_page_shows_medians_ranges_and_where_kz_is_not_ahead(bench, tmp_path
     assert "| Share of the floor's | 100% | 50% | 0% |" in text
     assert "zstd batches | 18.3/s (17.0 to 19.0), client-bound |" in text and text.count(", client-bound") == 1
     assert "over TLS | 18.3/s (17.0 to 19.0), disturbed by steal time |" in text and text.count(", disturbed") == 1
+    assert "| On a network: producer pause after `kill -9` of the leader | 23.4 ms" in text
     assert "etcd: 123,000/s" in text
     assert text.count(", at only 592/s") == text.count(", at only") == 2  # CPU time and latency
     assert "`kill -9` of the leader | 23.4 ms | 18.3 s |" in readme and "stale" not in readme and "kept" in readme
