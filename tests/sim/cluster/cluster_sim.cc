@@ -281,7 +281,10 @@ void ClusterSim::check_logs(const TopicPartition& tp) {
       return committed_.fail(fmt::format("{} on broker {}: {}", tp.text(), id, *wrong));
     if (id == replicas[0] && from == 0) compacted_ += expected.size() - log.size();
   }
-  if (const auto wrong = check_order(expected, from)) return committed_.fail(fmt::format("{}: {}", tp.text(), *wrong));
+
+  // With unique keys, only a duplicate raises `from`, and it must not excuse itself.
+  if (const auto wrong = check_order(expected, scenario_.shared_keys ? from : committed_.deletable_below(tp)))
+    return committed_.fail(fmt::format("{}: {}", tp.text(), *wrong));
   if (committed_.intact(tp) && !scenario_.shared_keys) check_exactly_once(tp);
 }
 

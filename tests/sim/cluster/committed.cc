@@ -174,9 +174,9 @@ void Committed::note_duplicates(const TopicPartition& tp, Bytes batch) {
   History& known = histories_[tp];
   each_record(batch, [&](const std::string&, Offset at, const std::string& value) {
     const auto [entry, is_new] = known.offset_of_value.try_emplace(value, at);
-    // The earlier copy may have been given up since.
+    // The earlier copy may have been given up or deleted since.
     const auto earlier = known.batches.lower_bound(std::exchange(entry->second, at));
-    if (is_new || intact(tp) || earlier == known.batches.end()) return;
+    if (is_new || intact(tp) || earlier == known.batches.end() || earlier->first < deletable_below(tp)) return;
     if (earlier->second.bytes.contains(value)) known.has_duplicates = true;
   });
 }
