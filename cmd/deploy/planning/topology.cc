@@ -33,6 +33,12 @@ bool is_within(std::string_view path, std::string_view directory) {
 
 bool is_temporary(std::string_view path) { return is_within(path, "/tmp") || is_within(path, "/var/tmp"); }
 
+std::string zookeeper_client_host(const ClusterSpec& spec, const HostSpec& host) {
+  const std::string bound(trim(setting_value(host.zookeeper->settings, "clientPortAddress").value_or("")));
+  // A certificate is valid only for the address of the host.
+  return spec.secure || is_wildcard_address(bound) ? host.address : bound;
+}
+
 std::string zookeeper_connect(const ClusterSpec& spec, const Settings& broker) {
   const bool tls = equals_ignore_case(trim(setting_value(broker, "zookeeper.ssl.client.enable").value_or("")), "true");
   // Sorted by id and without observers, because each change of this value restarts all brokers.
@@ -42,9 +48,7 @@ std::string zookeeper_connect(const ClusterSpec& spec, const Settings& broker) {
     const std::string tls_port(trim(setting_value(server.settings, "secureClientPort").value_or("")));
     const auto secure = parse_host_port("host:" + tls_port);
     if (server.observer) continue;
-    // A certificate is valid only for the address of the host.
-    const std::string bound(trim(setting_value(server.settings, "clientPortAddress").value_or("")));
-    const std::string& address = tls || spec.secure || is_wildcard_address(bound) ? host->address : bound;
+    const std::string address = tls ? host->address : zookeeper_client_host(spec, *host);
     voters[server.id] = host_port_text(address, tls && secure ? secure->port : server.client_port);
   }
   return join(voters, ",", [](const auto& voter) { return voter.second; }) + spec.zookeeper_chroot;

@@ -32,6 +32,8 @@ std::optional<std::string> setting_value(const Settings& settings, const std::st
 // Names a server in plans and findings, such as "node1 broker".
 std::string server_label(const std::string& host, Role role);
 
+// The address at which the host's ZooKeeper server accepts the brokers on its client port.
+std::string zookeeper_client_host(const ClusterSpec& spec, const HostSpec& host);
 // The value of zookeeper.connect: the voters, followed by the chroot. If the settings of the `broker` enable
 // TLS to ZooKeeper, the ports are those of secureClientPort.
 std::string zookeeper_connect(const ClusterSpec& spec, const Settings& broker = {});

@@ -76,6 +76,21 @@ TEST_CASE("each server connects to the ports that it needs") {
   CHECK(text == "a>b:2888 a>b:3888 b>a:2888 b>a:3888 c>a:2181 c>b:2181 c>c.example:9092 ");
 }
 
+TEST_CASE("a broker connects to ZooKeeper's clientPortAddress, unless that is loopback") {
+  const auto probed = [](const std::string& bound) {
+    const ClusterSpec spec = parsed_spec(
+        "name = 'x'\n[hosts]\nc.broker-id = 1\na.zookeeper-id = 1\na.zookeeper.clientPortAddress = '" + bound + "'");
+    for (const ConnectionFacts& connection : required_connections(spec)) {
+      if (connection.port == 2181) return connection.address;
+    }
+    return std::string("none");
+  };
+  CHECK(probed("a") == "a");
+  CHECK(probed("0.0.0.0") == "a");
+  CHECK(probed("10.0.0.7") == "10.0.0.7");
+  CHECK(probed("127.0.0.1") == "none");
+}
+
 TEST_CASE("replaced hosts must not be a ZooKeeper quorum of their own") {
   ClusterSpec spec = parsed_spec(three_hosts("cluster-id = 'the-id'"));
   const ClusterFacts bare = bare_hosts(spec);
