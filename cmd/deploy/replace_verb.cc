@@ -136,12 +136,9 @@ class HostReplacement {
     KZ_TRY(std::string text, read_spec_text(call_.spec_path()));
     if (host_named(spec, new_) != nullptr) return text;
     const HostSpec& model = *host_named(spec, old_);
-    const bool advertises = model.broker && model.broker->settings.contains("advertised.listeners");
-    const auto bound = model.zookeeper ? setting_value(model.zookeeper->settings, "clientPortAddress") : std::nullopt;
-    if (is_local(model) || advertises || !is_wildcard_address(bound.value_or(""))) {
-      return failure(
-          fmt::format("{} cannot have the {} of {}", new_, advertises ? "advertised.listeners" : "ports", old_),
-          fmt::format("add [hosts.{}] to the file, with ids of its own", new_));
+    if (const auto key = key_with_own_address(model); key || is_local(model)) {
+      return failure(fmt::format("{} cannot have the {} of {}", new_, key.value_or("ports"), old_),
+                     fmt::format("add [hosts.{}] to the file, with ids of its own", new_));
     }
     return with_host_like(text, old_, call_.arguments.at(1), unused_id(spec, facts, Role::kBroker),
                           unused_id(spec, facts, Role::kZooKeeper));

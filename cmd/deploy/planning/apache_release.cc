@@ -127,12 +127,6 @@ std::string spec_setting_names(const HostSpec& host, Role role) {
   return join(spec_settings(host, role), ", ", [](const auto& entry) { return entry.first; });
 }
 
-// Whether the key limits a port to one address of its host.
-bool is_bind_address_key(std::string_view key) {
-  return key == "admin.serverAddress" || key == "kz.metrics.host" || key == "metricsProvider.httpHost" ||
-         key == "secureClientPortAddress";
-}
-
 // Whether the key belongs to one server, or to the migration, so that a new server must not get its value.
 bool stays_in_own_file(std::string_view key) {
   constexpr std::string_view kKeys[] = {

@@ -59,6 +59,24 @@ std::string bootstrap_servers(const ClusterSpec& spec) {
               [](const HostSpec* host) { return host_port_text(host->address, host->broker->port); });
 }
 
+std::optional<std::string> key_with_own_address(const HostSpec& host) {
+  const auto is_own = [](std::string_view address) { return !is_wildcard_address(address) && !is_loopback(address); };
+  const auto binds_own = [&](const std::string& listener) {
+    const auto bound = parse_host_port(trim(listener.substr(listener.rfind('/') + 1)));
+    return bound && is_own(bound->host);
+  };
+  for (const Role role : kRoles) {
+    if (!host.has(role)) continue;
+    for (const auto& [key, value] : spec_settings(host, role)) {
+      if (key == "advertised.listeners") return key;
+      if (key == "listeners" && std::ranges::any_of(comma_list(value), binds_own)) return key;
+      if (key == "clientPortAddress" && !is_wildcard_address(value)) return key;  // the brokers connect to it
+      if (is_bind_address_key(key) && is_own(value)) return key;
+    }
+  }
+  return std::nullopt;
+}
+
 int32_t server_id(const HostSpec& host, Role role) {
   return role == Role::kBroker ? host.broker->id : host.zookeeper->id;
 }

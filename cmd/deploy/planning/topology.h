@@ -45,6 +45,14 @@ inline bool matches_key_pattern(std::string_view pattern, std::string_view key) 
   return pattern.ends_with('*') ? key.starts_with(pattern.substr(0, pattern.size() - 1)) : key == pattern;
 }
 
+// Whether the key limits a port, other than those of listeners and clientPort, to one address of its host.
+inline bool is_bind_address_key(std::string_view key) {
+  return key == "admin.serverAddress" || key == "kz.metrics.host" || key == "metricsProvider.httpHost" ||
+         key == "secureClientPortAddress";
+}
+// Returns a key of the host's settings whose value fits no other host, because it has an address of this one.
+std::optional<std::string> key_with_own_address(const HostSpec& host);
+
 struct ServerPort {
   uint16_t port = 0;
   const char* key = "";  // in cluster.toml

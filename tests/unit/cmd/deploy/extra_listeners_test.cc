@@ -4,6 +4,7 @@
 #include "cmd/deploy/planning/certificate_plan.h"
 #include "cmd/deploy/planning/preflight.h"
 #include "cmd/deploy/planning/render.h"
+#include "cmd/deploy/planning/topology.h"
 #include "tests/unit/cmd/deploy/planning_fixtures.h"
 
 namespace kz::deploy::fixtures {
@@ -24,6 +25,18 @@ TEST_CASE("an extra listener follows that of kz deploy, and other hosts need not
   CHECK(last["listener.security.protocol.map"] == "PLAINTEXT:PLAINTEXT,EXTERNAL:PLAINTEXT");
   CHECK(server_settings(spec, spec.hosts[0], Role::kBroker)["advertised.listeners"].ends_with(",EXTERNAL://a:9094"));
   for (const ConnectionFacts& connection : required_connections(spec)) CHECK(connection.port != 9094);
+}
+
+TEST_CASE("a host cannot be a model for another if it binds one of its addresses") {
+  const auto key_of = [](const std::string& line) {
+    return key_with_own_address(parsed_spec(three_hosts("", line)).hosts[2]).value_or("");
+  };
+  CHECK(key_of("kafka.listeners = 'SSL://:9093, SASL_SSL://10.0.0.3:9094'") == "listeners");
+  CHECK(key_of("kafka.listeners = 'SSL://:9093,SASL_SSL://0.0.0.0:9094'") == "");
+  CHECK(key_of("kafka.advertised.listeners = 'SSL://public.example:443'") == "advertised.listeners");
+  CHECK(key_of("zookeeper.admin.serverAddress = '10.0.0.3'") == "admin.serverAddress");
+  CHECK(key_of("zookeeper.admin.serverAddress = '127.0.0.1'") == "");
+  CHECK(key_of("zookeeper.clientPortAddress = '127.0.0.1'") == "clientPortAddress");
 }
 
 TEST_CASE("an extra listener of a secure cluster has its protection and is in the certificate") {
