@@ -121,6 +121,8 @@ def test_topic_names_in_the_console_clients(kz, shell, chrooted, tmp_path):
     consume = f"kafka-console-consumer.sh --bootstrap-server {chrooted[1]} --topic frist --partition 0"
     first = kzlib.Process([kz, *consume.split()], tmp_path / "consumer.log")
     kzlib.wait_for("the hint", lambda: "is new" in first.output())
+    # The hint comes while the broker is still creating the topic.
+    kzlib.wait_for("the topic", lambda: "frist" in shell(f"kz topics --bootstrap-server {chrooted[1]} --list").stdout)
     assert "is new" not in shell(f"{consume} --timeout-ms 500").stderr
     assert first.output().count("Topic frist is new and empty") == 1
 
