@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -29,6 +30,13 @@ class OrderServiceTest {
 
   @Autowired KafkaTemplate<String, String> kafka;
   @Autowired ConsumerFactory<String, String> consumers;
+
+  /** The tests share the cluster, so a broker that one of them has killed would stay down for the next. */
+  @AfterEach
+  void restoreCluster() throws Exception {
+    for (var broker : List.of("0", "1", "2")) kz.post("servers", Map.of("action", "start", "server", broker));
+    kz.get("wait-stable");
+  }
 
   @Test
   @Timeout(120)
