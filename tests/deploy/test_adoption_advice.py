@@ -21,7 +21,7 @@ class Machine:
         self.dir, self.processes = directory, processes
         self.file = directory / "cluster.toml"
         self.sh(f"""ip link set lo up; ip address add {ADDRESS} dev lo; mount -t tmpfs tmpfs /run
-                    mkdir -p bin apache/{{bin,libs,config}}; ln -s {kz} bin/kz; cp /bin/bash bin/java
+                    mkdir -p bin apache/{{bin,libs,config}}; ln -s "{kz}" bin/kz; cp /bin/bash bin/java
                     touch apache/libs/{{kafka_2.13-3.9.1,zookeeper-3.8.4}}.jar""")
         for name, main_class in MAIN_CLASSES.items():
             self.script(f"bin/{main_class}", f"kz {name}-server-start $1 & trap 'kill $!; wait' TERM; wait")
@@ -138,7 +138,7 @@ def test_the_brokers_keep_tls_when_a_zookeeper_server_joins(machine):
 
 def test_rollback_starts_apache_after_make_uninstall(machine):
     machine.migrate()
-    install = f"{kzlib.REPO}/scripts/install.sh {{}} '' $PWD/prefix $PWD/apache $PWD/zookeeper"
+    install = f"'{kzlib.REPO}/scripts/install.sh' {{}} '' $PWD/prefix $PWD/apache $PWD/zookeeper"
     machine.sh(install.format("/bin/true"))
     assert "make uninstall" in machine.deploy(f"rollback {YES}", check=1)
     machine.deploy("status")
