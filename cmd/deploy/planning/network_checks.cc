@@ -191,11 +191,10 @@ std::vector<ConnectionFacts> required_connections(const ClusterSpec& spec) {
   for (const HostSpec& from : spec.hosts) {
     for (const HostSpec& to : spec.hosts) {
       const auto add = [&](uint16_t port) { out.push_back({from.name, to.name, to.address, port, ""}); };
-      if (from.broker && to.zookeeper) {
-        // If the port is deliberately limited to loopback, the brokers use a local server or secureClientPort.
-        const std::string address = zookeeper_client_host(spec, to);
-        if (address == to.address || !is_loopback(address))
-          out.push_back({from.name, to.name, address, to.zookeeper->client_port, ""});
+      if (from.broker && to.zookeeper && !to.zookeeper->observer) {
+        // A server that is deliberately limited to loopback serves only the broker of its own machine.
+        const auto [address, port] = zookeeper_endpoint(spec, to, from.broker->settings);
+        if (address == to.address || !is_loopback(address)) out.push_back({from.name, to.name, address, port, ""});
       }
       if (from.zookeeper && to.zookeeper && &from != &to) {
         add(to.zookeeper->quorum_port);

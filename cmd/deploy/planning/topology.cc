@@ -33,23 +33,23 @@ bool is_within(std::string_view path, std::string_view directory) {
 
 bool is_temporary(std::string_view path) { return is_within(path, "/tmp") || is_within(path, "/var/tmp"); }
 
-std::string zookeeper_client_host(const ClusterSpec& spec, const HostSpec& host) {
-  const std::string bound(trim(setting_value(host.zookeeper->settings, "clientPortAddress").value_or("")));
+HostPort zookeeper_endpoint(const ClusterSpec& spec, const HostSpec& host, const Settings& broker) {
+  const ZooKeeperSpec& server = *host.zookeeper;
+  const bool tls = equals_ignore_case(trim(setting_value(broker, "zookeeper.ssl.client.enable").value_or("")), "true");
+  const std::string tls_port(trim(setting_value(server.settings, "secureClientPort").value_or("")));
+  const auto secure = parse_host_port("host:" + tls_port);
+
   // A certificate is valid only for the address of the host.
-  return spec.secure || is_wildcard_address(bound) ? host.address : bound;
+  const std::string bound(trim(setting_value(server.settings, "clientPortAddress").value_or("")));
+  return {tls || spec.secure || is_wildcard_address(bound) ? host.address : bound,
+          tls && secure ? secure->port : server.client_port};
 }
 
 std::string zookeeper_connect(const ClusterSpec& spec, const Settings& broker) {
-  const bool tls = equals_ignore_case(trim(setting_value(broker, "zookeeper.ssl.client.enable").value_or("")), "true");
   // Sorted by id and without observers, because each change of this value restarts all brokers.
   std::map<int32_t, std::string> voters;
   for (const HostSpec* host : hosts_with(spec, Role::kZooKeeper)) {
-    const ZooKeeperSpec& server = *host->zookeeper;
-    const std::string tls_port(trim(setting_value(server.settings, "secureClientPort").value_or("")));
-    const auto secure = parse_host_port("host:" + tls_port);
-    if (server.observer) continue;
-    const std::string address = tls ? host->address : zookeeper_client_host(spec, *host);
-    voters[server.id] = host_port_text(address, tls && secure ? secure->port : server.client_port);
+    if (!host->zookeeper->observer) voters[host->zookeeper->id] = zookeeper_endpoint(spec, *host, broker).text();
   }
   return join(voters, ",", [](const auto& voter) { return voter.second; }) + spec.zookeeper_chroot;
 }

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "cmd/deploy/model/spec.h"
+#include "core/text/host_port.h"
 
 namespace kz::deploy {
 
@@ -32,10 +33,10 @@ std::optional<std::string> setting_value(const Settings& settings, const std::st
 // Names a server in plans and findings, such as "node1 broker".
 std::string server_label(const std::string& host, Role role);
 
-// The address at which the host's ZooKeeper server accepts the brokers on its client port.
-std::string zookeeper_client_host(const ClusterSpec& spec, const HostSpec& host);
-// The value of zookeeper.connect: the voters, followed by the chroot. If the settings of the `broker` enable
-// TLS to ZooKeeper, the ports are those of secureClientPort.
+// Where a broker connects to the host's ZooKeeper server. If the settings of the `broker` enable TLS to ZooKeeper,
+// the port is secureClientPort.
+HostPort zookeeper_endpoint(const ClusterSpec& spec, const HostSpec& host, const Settings& broker);
+// The value of zookeeper.connect: the endpoints of the voters, followed by the chroot.
 std::string zookeeper_connect(const ClusterSpec& spec, const Settings& broker = {});
 // The addresses of all brokers for clients, separated by commas.
 std::string bootstrap_servers(const ClusterSpec& spec);

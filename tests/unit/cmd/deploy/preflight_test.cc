@@ -91,6 +91,22 @@ TEST_CASE("a broker connects to ZooKeeper's clientPortAddress, unless that is lo
   CHECK(probed("127.0.0.1") == "none");
 }
 
+TEST_CASE("a broker with TLS connects only to ZooKeeper's secureClientPort, and no broker to an observer") {
+  std::string text;
+  for (const ConnectionFacts& c : required_connections(parsed_spec(R"(name = 'x'
+      [hosts]
+      a.zookeeper-id = 1
+      a.zookeeper.clientPortAddress = '10.0.0.7'
+      a.zookeeper.secureClientPort = 2281
+      b.zookeeper-id = 2
+      b.observer = true
+      c.broker-id = 1
+      c.kafka.zookeeper.ssl.client.enable = true)"))) {
+    if (c.from == "c") text += host_port_text(c.address, c.port) + " ";
+  }
+  CHECK(text == "a:2281 c:9092 ");
+}
+
 TEST_CASE("replaced hosts must not be a ZooKeeper quorum of their own") {
   ClusterSpec spec = parsed_spec(three_hosts("cluster-id = 'the-id'"));
   const ClusterFacts bare = bare_hosts(spec);
