@@ -148,7 +148,7 @@ void look_up(const std::string& host, uint16_t port, OnLookup done) {
 }
 
 std::optional<Result<std::vector<Address>>> last_lookup(const std::string& host, uint16_t port) {
-  if (auto numeric = parse_numeric(host, port); !numeric.empty()) return std::move(numeric);
+  if (auto numeric = parse_numeric(host, port); !numeric.empty()) return numeric;
 
   Lookups& all = lookups();
   MutexLock lock(all.mutex);
