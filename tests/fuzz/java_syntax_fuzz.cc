@@ -1,5 +1,5 @@
 // Fuzzes the parsers that replace JDK and Kafka library code: regular expressions, JVM options, container variables,
-// unsecured tokens, HTTP responses and secret masking. The first byte selects the parser.
+// unsecured tokens, HTTP responses, proxy properties and secret masking. The first byte selects the parser.
 #include "core/base/check.h"
 #include "core/config/environment.h"
 #include "core/sasl/unsecured_token.h"
@@ -8,6 +8,7 @@
 #include "core/text/unicode.h"
 #include "core/zk/config/jvm_flags.h"
 #include "core/zk/config/secrets.h"
+#include "net/http/http_proxies.h"
 #include "net/http/http_response.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);
@@ -44,6 +45,13 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
         (void)parser.finish();
       }
       break;
+    case 'p': {
+      const auto properties = to_map(parse_properties(text).value_or(std::vector<Property>()));
+      const auto proxies = net::HttpProxies::from_properties(properties);
+      const auto proxy = proxies.select(true, text.substr(text.rfind('\n') + 1));  // the last line is also the host
+      KZ_ASSERT(!proxy || !proxy->host.empty());
+      break;
+    }
     case 's':
       (void)zk::hide_secrets(text);
       break;
