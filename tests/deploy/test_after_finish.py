@@ -51,6 +51,23 @@ def test_finish_covers_the_servers_that_were_added_before_it(kz, tmp_path):
         assert "No changes." in cluster.deploy("plan").stdout
 
 
+@pytest.mark.parametrize("step", [["migrate"], ["migrate", "--finish"]], ids=" ".join)
+def test_an_outdated_file_needs_consent(kz, tmp_path, step):
+    with migrated(kz, tmp_path, 1) as cluster:
+        config = tmp_path / "hosts/node1/kz/zookeeper/current/zoo.cfg"
+        texts = []
+        for snapshots in 3, 30:
+            cluster.set("zookeeper", "autopurge.snapRetainCount", snapshots)
+            cluster.deploy("migrate", "--yes", "--accept-outage")
+            texts.append(cluster.file.read_text())
+
+        cluster.file.write_text(texts[0])
+        assert "this file is outdated" in cluster.deploy(*step, "--yes", "--accept-outage", check=1).stdout
+        assert "snapRetainCount=30\n" in config.read_text()
+        cluster.deploy(*step, "--yes", "--accept-outage", "--accept-older-file")
+        assert "snapRetainCount=3\n" in config.read_text()
+
+
 def test_backup_needs_the_file_that_may_name_the_directory_of_the_logs(kz, tmp_path):
     with migrated(kz, tmp_path, 1) as cluster:
         (tmp_path / "apache/zoo.cfg").unlink()

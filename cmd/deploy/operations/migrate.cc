@@ -46,6 +46,16 @@ Fallible<ClusterFacts> facts_with_binaries(Deployment& deployment) {
   return facts;
 }
 
+// Both steps of a migration apply the whole file, so an outdated copy would undo later changes, as with `apply`.
+Plan plan_from_current_file(const ClusterSpec& spec, const ClusterFacts& facts, const Targets& targets,
+                            const RunOptions& options) {
+  Plan plan = plan_changes(spec, facts, targets);
+  if (!options.accept_older_file) {
+    std::ranges::move(older_file_findings(spec, facts, plan, cmd::Level::kProblem), std::back_inserter(plan.findings));
+  }
+  return plan;
+}
+
 // Returns the targets of the adopted servers that the options select.
 Fallible<Targets> adopted_targets(const ClusterSpec& spec, const ClusterFacts& facts, const MigrationOptions& options,
                                   Implementation implementation) {
@@ -315,7 +325,7 @@ Fallible<void> migrate(Deployment& deployment, const MigrationOptions& options) 
 
   // The plan lists ZooKeeper first, but a running cluster gets its brokers replaced first. The changes are reordered so
   // that the operator sees them in that order.
-  Plan plan = plan_changes(spec, facts, targets);
+  Plan plan = plan_from_current_file(spec, facts, targets, options.run);
   if (!is_ensemble_stopped(deployment.spec(), facts)) {
     std::ranges::stable_partition(plan.changes, is_broker_change);  // the order of the run
   } else if (options.selection.servers(spec) != ServerFilter{}.servers(spec)) {
@@ -375,7 +385,7 @@ Fallible<void> finish_migration(Deployment& deployment, const MigrationOptions& 
   std::erase_if(targets, [&](const auto& entry) {
     return selects_apache(deployment.host(entry.first.host), entry.first.role, facts);
   });
-  const Plan plan = plan_changes(spec, facts, targets);
+  const Plan plan = plan_from_current_file(spec, facts, targets, options.run);
 
   const std::string highest = release_name(release_number(highest_protocol_version()));
   if (changes_spec || !plan.changes.empty()) {
