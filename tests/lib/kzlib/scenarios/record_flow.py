@@ -24,6 +24,7 @@ import kzlib
 from kzlib.kafka import kafkawire
 
 LONG = kzlib.LONG_TIMEOUT_MS
+LONGEST_DELAY_MS = 600_000  # that a fault rule accepts
 TERMINATED = 128 + signal.SIGTERM
 WRITTEN = 40_000  # the records that a tool writes; they need many requests
 WAVE = 24_000  # the records that a tool reads before a fault; they need several fetches, and exceed a pipe
@@ -179,7 +180,7 @@ class FlowCluster:
         """A broker that restarts has all acknowledged records when it is in sync again."""
         self.dev.restart(2)
 
-    def hold(self, api, delay_ms=10 * LONG):
+    def hold(self, api, delay_ms=LONGEST_DELAY_MS):
         """Lets two requests of the tool pass, and withholds the response to the third. Returns the rule."""
         self.dev.fault(api, delay_ms=1, times=2)
         return self.dev.fault(api, delay_ms=delay_ms, times=1)
