@@ -14,6 +14,7 @@
 #include "cmd/kafka/records/producer_load.h"
 #include "cmd/process/end_signal.h"
 #include "cmd/process/logging.h"
+#include "core/text/number.h"
 #include "storage/fs.h"
 
 namespace kz::cmd {
