@@ -204,7 +204,8 @@ class TestKafka27StartedByScripts:
 
     def test_there_is_no_way_back_after_finish(self, checked):
         assert "still runs Apache's broker" in checked.deploy("migrate", "--finish", "--yes", check=1).stderr
-        checked.deploy("migrate", "--role", "broker", "--yes")
+        # The previous test has applied a setting and then removed it from the file, which is now an earlier version.
+        checked.deploy("migrate", "--role", "broker", "--yes", "--accept-older-file")
         assert (checked.count_jvms("kafka.Kafka"), checked.count_jvms()) == (0, 3)
         checked.operator.set("kafka", "allow.everyone.if.no.acl.found", True)
         assert "weakens the cluster's security" in checked.deploy("migrate", "--finish", "--yes", check=1).output
