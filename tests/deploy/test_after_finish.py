@@ -2,6 +2,7 @@
 
 import contextlib
 import getpass
+import re
 
 import pytest
 
@@ -51,21 +52,72 @@ def test_finish_covers_the_servers_that_were_added_before_it(kz, tmp_path):
         assert "No changes." in cluster.deploy("plan").stdout
 
 
-@pytest.mark.parametrize("step", [["migrate"], ["migrate", "--finish"]], ids=" ".join)
+CONSENT = "--yes", "--accept-outage"
+FINISH = "migrate", "--finish"
+
+
+def apply_snapshot_count(cluster, count, step=("migrate",)):
+    """Returns the text of the file, as it was before the step."""
+    cluster.set("zookeeper", "autopurge.snapRetainCount", count)
+    text = cluster.file.read_text()
+    cluster.deploy(*step, *CONSENT)
+    return text
+
+
+def snapshot_count(cluster):
+    config = (cluster.dir / "hosts/node1/kz/zookeeper/current/zoo.cfg").read_text()
+    return int(re.search(r"snapRetainCount=(\d+)", config)[1])
+
+
+def assert_outdated(cluster, *step):
+    assert "this file is outdated" in cluster.deploy(*step, check=1).stdout
+
+
+@pytest.mark.parametrize("step", [("migrate",), FINISH], ids=" ".join)
 def test_an_outdated_file_needs_consent(kz, tmp_path, step):
     with migrated(kz, tmp_path, 1) as cluster:
-        config = tmp_path / "hosts/node1/kz/zookeeper/current/zoo.cfg"
-        texts = []
-        for snapshots in 3, 30:
-            cluster.set("zookeeper", "autopurge.snapRetainCount", snapshots)
-            cluster.deploy("migrate", "--yes", "--accept-outage")
-            texts.append(cluster.file.read_text())
+        old = apply_snapshot_count(cluster, 3)
+        apply_snapshot_count(cluster, 30)
 
-        cluster.file.write_text(texts[0])
-        assert "this file is outdated" in cluster.deploy(*step, "--yes", "--accept-outage", check=1).stdout
-        assert "snapRetainCount=30\n" in config.read_text()
-        cluster.deploy(*step, "--yes", "--accept-outage", "--accept-older-file")
-        assert "snapRetainCount=3\n" in config.read_text()
+        cluster.file.write_text(old)
+        assert_outdated(cluster, "migrate", "--check")
+        # This has nothing to change, but would record the file as the latest.
+        assert_outdated(cluster, "migrate", "--role", "broker", *CONSENT)
+        assert_outdated(cluster, *step, *CONSENT)
+        assert snapshot_count(cluster) == 30
+        cluster.deploy(*step, *CONSENT, "--accept-older-file")
+        assert snapshot_count(cluster) == 3
+
+
+def test_the_hosts_remember_the_files_of_finish(kz, tmp_path):
+    with migrated(kz, tmp_path, 1) as cluster:
+        before = apply_snapshot_count(cluster, 3)
+        applied = apply_snapshot_count(cluster, 4, FINISH)
+        written = cluster.file.read_text()
+        cluster.file.write_text(before)
+        assert_outdated(cluster, *FINISH, *CONSENT)
+
+        cluster.file.write_text(re.sub(r'(snapRetainCount"? = "?)4', r"\g<1>30", written))
+        cluster.deploy("apply", *CONSENT)
+        for text, step in (applied, FINISH), (written, FINISH), (written, ("apply",)):
+            cluster.file.write_text(text)
+            assert_outdated(cluster, *step, *CONSENT)
+        assert snapshot_count(cluster) == 30
+
+
+def test_finish_accepts_the_file_that_a_rollback_has_returned_to(kz, tmp_path):
+    with migrated(kz, tmp_path, 1) as cluster:
+        # A store in Apache's directory gives --finish a change of its own.
+        (tmp_path / "apache/trust.jks").touch()
+        with (tmp_path / "apache/zoo.cfg").open("a") as config:
+            config.write(f"ssl.trustStore.location={tmp_path}/apache/trust.jks\n")
+        old = apply_snapshot_count(cluster, 3)
+        apply_snapshot_count(cluster, 30)
+        cluster.deploy("rollback", *CONSENT)
+
+        cluster.file.write_text(old)
+        assert "restart" in cluster.deploy(*FINISH, *CONSENT).stdout
+        assert snapshot_count(cluster) == 3
 
 
 def test_backup_needs_the_file_that_may_name_the_directory_of_the_logs(kz, tmp_path):

@@ -46,14 +46,17 @@ Fallible<ClusterFacts> facts_with_binaries(Deployment& deployment) {
   return facts;
 }
 
-// Both steps of a migration apply the whole file, so an outdated copy would undo later changes, as with `apply`.
-Plan plan_from_current_file(const ClusterSpec& spec, const ClusterFacts& facts, const Targets& targets,
-                            const RunOptions& options) {
-  Plan plan = plan_changes(spec, facts, targets);
-  if (!options.accept_older_file) {
-    std::ranges::move(older_file_findings(spec, facts, plan, cmd::Level::kProblem), std::back_inserter(plan.findings));
-  }
-  return plan;
+// An outdated copy of the file would undo later changes, as with `apply`. It is judged by what it would change on all
+// servers, because a run for some of them also records it as the latest. What --finish adds to the plan does not count.
+Fallible<cmd::Findings> outdated_file_findings(const ClusterSpec& spec, const ClusterFacts& facts,
+                                               const RunOptions& options) {
+  if (options.accept_older_file) return cmd::Findings{};
+
+  // A host that 0.3.0 has added during the migration has a release only with kKzOnly.
+  Fallible<Targets> all = wanted_releases(spec, facts, Implementation::kKz);
+  if (!all) all = wanted_releases(spec, facts, Implementation::kKzOnly);
+  KZ_RETURN_IF_ERROR(all);
+  return older_file_findings(spec, facts, plan_changes(spec, facts, *all), cmd::Level::kProblem);
 }
 
 // Returns the targets of the adopted servers that the options select.
@@ -312,6 +315,8 @@ Fallible<cmd::Findings> find_migration_obstacles(Deployment& deployment, const M
   cmd::Findings findings = check_brokers_respond(deployment.spec(), facts);
   KZ_TRY(cmd::Findings others, migration_findings(deployment, facts, targets));
   std::ranges::move(others, std::back_inserter(findings));
+  KZ_TRY(cmd::Findings outdated, outdated_file_findings(deployment.spec(), facts, options.run));
+  std::ranges::move(outdated, std::back_inserter(findings));
   return findings;
 }
 
@@ -322,10 +327,12 @@ Fallible<void> migrate(Deployment& deployment, const MigrationOptions& options) 
   KZ_TRY(const Targets targets, adopted_targets(spec, facts, options, Implementation::kKz));
   KZ_TRY(const cmd::Findings findings, migration_findings(deployment, facts, targets));
   KZ_RETURN_IF_ERROR(reject_problems(frontend, findings));
+  KZ_TRY(const cmd::Findings outdated, outdated_file_findings(spec, facts, options.run));
+  KZ_RETURN_IF_ERROR(reject_problems(frontend, outdated));
 
   // The plan lists ZooKeeper first, but a running cluster gets its brokers replaced first. The changes are reordered so
   // that the operator sees them in that order.
-  Plan plan = plan_from_current_file(spec, facts, targets, options.run);
+  Plan plan = plan_changes(spec, facts, targets);
   if (!is_ensemble_stopped(deployment.spec(), facts)) {
     std::ranges::stable_partition(plan.changes, is_broker_change);  // the order of the run
   } else if (options.selection.servers(spec) != ServerFilter{}.servers(spec)) {
@@ -372,6 +379,8 @@ Fallible<void> finish_migration(Deployment& deployment, const MigrationOptions& 
   if (const HostNames left = hosts_on_apache(spec, facts, Role::kBroker); !left.empty()) {
     return failure(fmt::format("{} still runs Apache's broker", left.front()), "run `kz deploy migrate` first");
   }
+  KZ_TRY(const cmd::Findings outdated, outdated_file_findings(spec, facts, options.run));
+  KZ_RETURN_IF_ERROR(reject_problems(frontend, outdated));
 
   // A dry run finds the files that must be copied out of Apache's directories. The new releases use those copies.
   // kKzOnly gives them kz's highest protocol version. A ZooKeeper server that is still Apache's is left as it is.
@@ -385,7 +394,7 @@ Fallible<void> finish_migration(Deployment& deployment, const MigrationOptions& 
   std::erase_if(targets, [&](const auto& entry) {
     return selects_apache(deployment.host(entry.first.host), entry.first.role, facts);
   });
-  const Plan plan = plan_from_current_file(spec, facts, targets, options.run);
+  const Plan plan = plan_changes(spec, facts, targets);
 
   const std::string highest = release_name(release_number(highest_protocol_version()));
   if (changes_spec || !plan.changes.empty()) {
@@ -404,8 +413,13 @@ Fallible<void> finish_migration(Deployment& deployment, const MigrationOptions& 
   // The files are really copied only now, after the confirmation and before the restarts that need them.
   KZ_RETURN_IF_ERROR(take_over_files(deployment, next.facts, false));
   KZ_RETURN_IF_ERROR(run_plan(deployment, facts, plan, options.run));
-  // This comes last, so that an interrupted run starts again from Apache's files.
+
+  // The new file comes last, so that an interrupted run starts again from Apache's files. The hosts learn of it only
+  // once it is saved, or that run would find its file outdated.
+  KZ_RETURN_IF_ERROR(record_revision(deployment, spec, facts));
   if (changes_spec) KZ_RETURN_IF_ERROR(save(next.spec, false));
+  KZ_RETURN_IF_ERROR(record_revision(deployment, next.spec, facts));
+
   frontend.print(fmt::format("The brokers speak protocol version {}, the highest that kz supports.", highest));
   if (changes_spec && std::ranges::count(files, cmd::Level::kWarning, &cmd::Finding::level) == 0)
     frontend.print("You can now remove Apache's installation and Java. Keep the servers' users and data directories.");

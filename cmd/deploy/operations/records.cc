@@ -131,15 +131,20 @@ Fallible<void> record_apply(const Deployment& deployment, ClusterFacts& facts) {
   });
 }
 
+Fallible<void> record_revision(const Deployment& deployment, const ClusterSpec& spec, ClusterFacts& facts) {
+  return update_records(deployment, facts, [&](const HostSpec&, HostRecord record) {
+    if (!record.deploy_id.empty()) add_revision(record, spec);
+    return record;
+  });
+}
+
 Fallible<void> record_removal(const Deployment& deployment, const ClusterSpec& remaining, const RemovedHost& removed,
                               ClusterFacts& facts) {
   return update_records(deployment, facts, [&](const HostSpec& host, HostRecord record) {
     if (record.deploy_id.empty() || host_named(remaining, host.name) == nullptr) return record;
     // A file that is outdated or has other edits does not become the current revision.
     if (!record.revisions.empty() && record.revisions.back() == spec_fingerprint(deployment.spec())) {
-      const std::string fingerprint = spec_fingerprint(remaining);
-      std::erase(record.revisions, fingerprint);
-      record.revisions.push_back(fingerprint);
+      add_revision(record, remaining);
     }
     if (host_named(remaining, removed.name) == nullptr) std::erase(record.hosts_with_data, removed.name);
     // A host that keeps its other server and was uninstalled leaves nothing to remember.

@@ -149,12 +149,16 @@ cmd::Finding returned_host_finding(const std::string& host) {
           "run `kz deploy apply`, which uninstalls it and then adds the host as a new one"};
 }
 
-HostRecord record_after_apply(const ClusterSpec& spec, const HostSpec& host, const ClusterFacts& facts) {
-  HostRecord record = facts.hosts.at(host.name).record;
+void add_revision(HostRecord& record, const ClusterSpec& spec) {
   const std::string fingerprint = spec_fingerprint(spec);
   std::erase(record.revisions, fingerprint);
   record.revisions.push_back(fingerprint);
   if (record.revisions.size() > kRevisionsKept) record.revisions.erase(record.revisions.begin());
+}
+
+HostRecord record_after_apply(const ClusterSpec& spec, const HostSpec& host, const ClusterFacts& facts) {
+  HostRecord record = facts.hosts.at(host.name).record;
+  add_revision(record, spec);
   record.secure = spec.secure;
   // While a host is removed in two steps, the entry of its first server is already there.
   std::erase_if(record.removed, [&](const RemovedHost& removed) {

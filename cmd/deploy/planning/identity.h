@@ -26,6 +26,9 @@ Fallible<void> require_claimed(const std::string& host, const HostFacts& facts);
 // operators.
 std::string spec_fingerprint(ClusterSpec spec);
 
+// Makes the spec the latest revision of the record, which keeps a limited number of them.
+void add_revision(HostRecord& record, const ClusterSpec& spec);
+
 // Returns the host's record after the spec has been applied completely.
 HostRecord record_after_apply(const ClusterSpec& spec, const HostSpec& host, const ClusterFacts& facts);
 
