@@ -105,6 +105,25 @@ def test_the_hosts_remember_the_files_of_finish(kz, tmp_path):
         assert snapshot_count(cluster) == 30
 
 
+def test_finish_with_nothing_to_do_records_no_file(kz, tmp_path):
+    with migrated(kz, tmp_path, 1) as cluster:
+        cluster.deploy(*FINISH, *CONSENT)
+        without_node2 = cluster.file.read_text()
+        cluster.add_host(2, zookeeper=False)
+        start, table, keys = cluster.file.read_text().partition("[hosts.node2]")
+        latest = start + table + re.sub(r"(?m)^zookeeper\..*\n", "", keys)
+        cluster.file.write_text(latest)
+        cluster.deploy("apply", *CONSENT)
+
+        cluster.file.write_text(without_node2)
+        cluster.deploy(*FINISH, *CONSENT)
+
+        # A file counts as outdated only if it has something to change.
+        cluster.file.write_text(latest)
+        cluster.deploy("stop", "--host", "node2", *CONSENT)
+        cluster.deploy("apply", *CONSENT)
+
+
 def test_finish_accepts_the_file_that_a_rollback_has_returned_to(kz, tmp_path):
     with migrated(kz, tmp_path, 1) as cluster:
         # A store in Apache's directory gives --finish a change of its own.

@@ -408,6 +408,7 @@ Fallible<void> finish_migration(Deployment& deployment, const MigrationOptions& 
     KZ_RETURN_IF_ERROR(frontend.confirm(
         fmt::format("Finish with protocol version {}? Apache's servers cannot come back afterwards.", highest),
         spec.name));
+    KZ_RETURN_IF_ERROR(record_revision(deployment, spec, facts));
   }
 
   // The files are really copied only now, after the confirmation and before the restarts that need them.
@@ -416,9 +417,10 @@ Fallible<void> finish_migration(Deployment& deployment, const MigrationOptions& 
 
   // The new file comes last, so that an interrupted run starts again from Apache's files. The hosts learn of it only
   // once it is saved, or that run would find its file outdated.
-  KZ_RETURN_IF_ERROR(record_revision(deployment, spec, facts));
-  if (changes_spec) KZ_RETURN_IF_ERROR(save(next.spec, false));
-  KZ_RETURN_IF_ERROR(record_revision(deployment, next.spec, facts));
+  if (changes_spec) {
+    KZ_RETURN_IF_ERROR(save(next.spec, false));
+    KZ_RETURN_IF_ERROR(record_revision(deployment, next.spec, facts));
+  }
 
   frontend.print(fmt::format("The brokers speak protocol version {}, the highest that kz supports.", highest));
   if (changes_spec && std::ranges::count(files, cmd::Level::kWarning, &cmd::Finding::level) == 0)
