@@ -42,7 +42,7 @@ from ledger import LARGE, SMALL, Ledger
 
 PARTITIONS = 6
 DISK_MEGABYTES = 1000
-WRITER_PAUSE, LEDGER_PAUSE = 0.2, 0.25  # about 25 records per second each
+WRITER_PAUSE, LEDGER_PAUSE = 0.1, 0.25  # about 25 records per second each
 ZOOKEEPER = ",".join(f"10.77.0.254:{2181 + i}" for i in range(3))
 
 
@@ -642,9 +642,8 @@ def start_load(soak):
     )  # fmt: skip
     soak.ledger = Ledger(soak.hosts, soak.create_topic, LEDGER_PAUSE)
     soak.settle()
-    writer = Load(
-        soak.bootstrap, "t", PARTITIONS, pause=WRITER_PAUSE, **{"delivery.timeout.ms": 900000, "log_level": 0}
-    )
+    config = {"delivery.timeout.ms": 900000, "log_level": 0}
+    writer = Load(soak.bootstrap, "t", PARTITIONS, pause=WRITER_PAUSE, pipelined=False, **config)
     return History(soak, writer, OffsetCommitter(soak.bootstrap))
 
 

@@ -38,6 +38,11 @@ class Load:
     first `partitions` partitions in turn. If `partitions` is None, the producer chooses, and also uses partitions that
     are added later. `config` overrides librdkafka's settings.
 
+    With `pipelined=False`, it skips a partition that has a record in flight. That avoids a race in librdkafka after a
+    leader change: rd_kafka_msgbatch_handle_Produce_result() stops counting a failed batch as in flight before it queues
+    the retry, so the next batch can reach the new leader first. That broker rightly reports a gap in the sequence.
+    The producer then fails, or bumps its epoch and can write a duplicate.
+
     `tolerate_fatal_from` is a function that returns the ids of the brokers from which a fatal producer error is
     tolerated. During a leader change, an Apache broker can reject one batch with NOT_LEADER_OR_FOLLOWER, become leader
     again, and reject the next batch on the same connection for its sequence number. librdkafka treats that as fatal.
@@ -45,12 +50,14 @@ class Load:
     from any other broker fails the test."""
 
     def __init__(
-        self, bootstrap, topic, partitions, pause=0.002, tolerate_fatal_from=set, in_flight_max=math.inf, **config
-    ):
+        self, bootstrap, topic, partitions, pause=0.002, tolerate_fatal_from=set, in_flight_max=math.inf,
+        pipelined=True, **config,
+    ):  # fmt: skip
         self.topic = topic
         self.partitions = partitions
         self.pause = pause
         self.in_flight_max = in_flight_max
+        self.pipelined = pipelined
         self.tolerate_fatal_from = tolerate_fatal_from
         self.acknowledged = {p: [] for p in range(partitions or 0)}  # (offset, value)
         self.acknowledged_without_offset = {
@@ -98,6 +105,9 @@ class Load:
         while not self.end.wait(self.pause):
             for _ in range(5 if len(self.in_flight) < self.in_flight_max else 0):
                 partition = i % self.partitions if self.partitions else -1
+                if not self.pipelined and any(n % self.partitions == partition for n in self.in_flight):
+                    i += 1
+                    continue
                 try:
                     self.producer.produce(self.topic, b"%d" % i, partition=partition, on_delivery=self.delivered)
                 except BufferError:
