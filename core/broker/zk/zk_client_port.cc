@@ -105,8 +105,7 @@ void ZkClientPort::on_event(client::ZkEvent event) {
       on_new_session_({known_session_, client_.password()});
       log_.info("Connected.");
       if (first_) {
-        // The argument skips the leading slash. start() completes when every level of the chroot exists.
-        create_chroot(1);
+        ensure_path(client::parse_zk_connect(config_.connect)->chroot, [this] { ready(); });
       } else {
         each_listener([](Listener& l) { l.on_session_ready(); });
       }
@@ -194,25 +193,26 @@ void ZkClientPort::start_probe() {
   probe_->start();
 }
 
-void ZkClientPort::create_chroot(size_t from) {
-  const auto where = client::parse_zk_connect(config_.connect);
-  if (!where || where->chroot.empty() || from > where->chroot.size()) {
-    ready();
-    return;
-  }
-  const size_t slash = where->chroot.find('/', from);
-  const std::string prefix = where->chroot.substr(0, slash);
-  // The client prepends the chroot to every path, so creating the chroot itself needs a raw request.
-  const zk::CreateRequest body{prefix, std::nullopt, zk::open_acl(), 0};
-  client_.raw(zk::OpCode::kCreate, zk::jute::encode(body), [this, slash](zk::KeeperCode code, const Slice&) {
-    if (code != zk::KeeperCode::kOk && code != zk::KeeperCode::kNodeExists) {
-      fail_start(fmt::format("The chroot of zookeeper.connect cannot be created: {}", zk::keeper_code_name(code)));
-    } else if (slash == std::string::npos) {
-      ready();
-    } else {
-      create_chroot(slash + 1);
-    }
-  });
+// The client prepends the chroot to every path, so these are raw requests. A znode that exists is never created,
+// because ZooKeeper checks the permission on its parent first.
+void ZkClientPort::ensure_path(std::string path, std::move_only_function<void()> done) {
+  if (path.empty()) return done();
+
+  const Slice exists = zk::jute::encode(zk::ExistsRequest{path, false});
+  client_.raw(
+      zk::OpCode::kExists, exists, [this, path, done = std::move(done)](zk::KeeperCode found, const Slice&) mutable {
+        if (found == zk::KeeperCode::kOk || found == zk::KeeperCode::kNoAuth) return done();
+
+        auto on_created = [this, path, done = std::move(done)](zk::KeeperCode code, const Slice&) mutable {
+          if (code == zk::KeeperCode::kOk || code == zk::KeeperCode::kNodeExists) return done();
+          fail_start(fmt::format("The chroot of zookeeper.connect cannot be created: {} for {}",
+                                 zk::keeper_code_name(code), path));
+        };
+        ensure_path(path.substr(0, path.rfind('/')), [this, path, on_created = std::move(on_created)]() mutable {
+          const zk::CreateRequest create{path, std::nullopt, znode_acl("/", config_.set_acl), 0};
+          client_.raw(zk::OpCode::kCreate, zk::jute::encode(create), std::move(on_created));
+        });
+      });
 }
 
 void ZkClientPort::ready() {

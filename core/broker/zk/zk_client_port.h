@@ -80,7 +80,8 @@ class ZkClientPort final : public ZkPort {
   void count_event(int64_t ZkSessionEvents::* event);
   // Returns a callback that records the time from now until it is called, and then calls `done`.
   Done timed(Done done);
-  void create_chroot(size_t from);
+  // Creates `path`, which is not relative to the chroot, and its missing parents.
+  void ensure_path(std::string path, std::move_only_function<void()> done);
   void ready();
   void fail_start(std::string reason);
   void fire(const client::ZkWatchEvent& event);

@@ -127,8 +127,29 @@ def test_a_broker_logs_in(kz, jaas, ours, tmp_path):
             kz, "topics", "--bootstrap-server", f"127.0.0.1:{port}", "--create", "--topic", "t", "--partitions", 1,
             check=0,
         )  # fmt: skip
-        acl = cli(kz, ours.address, "getAcl", "/kafka/brokers/topics/t", flags=jaas["client"]).stdout
-        assert "'sasl,'bob\n: cdrwa" in acl and "'world,'anyone\n: r" in acl, acl
+        for path in "/kafka", "/kafka/brokers/topics/t":
+            acl = cli(kz, ours.address, "getAcl", path, flags=jaas["client"]).stdout
+            assert "'sasl,'bob\n: cdrwa" in acl and "'world,'anyone\n: r" in acl, acl
+    finally:
+        broker.stop()
+
+
+@pytest.mark.parametrize("chroot", ["/{}/ours", "/{}/ours/new/kafka"])
+def test_a_chroot_needs_no_permission_above_the_znodes_that_exist(kz, jaas, ours, tmp_path, chroot):
+    shared = tmp_path.name
+    for command in ["create", f"/{shared}"], ["create", f"/{shared}/ours"], ["setAcl", f"/{shared}", "world:anyone:r"]:
+        cli(kz, ours.address, *command, flags=jaas["client"])
+    (tmp_path / "server.properties").write_text(
+        f"broker.id=1\nlisteners=PLAINTEXT://127.0.0.1:{kzlib.free_port()}\nlog.dirs={tmp_path}/logs\n"
+        f"zookeeper.connect={ours.address}{chroot.format(shared)}\n"
+    )
+    broker = kzlib.Process(
+        [kz, "kafka-server-start", tmp_path / "server.properties"],
+        tmp_path / "broker.log",
+        env={"KAFKA_OPTS": jaas["client"]},
+    )
+    try:
+        wait_for("the broker", lambda: "Registered broker 1" in broker.output() or broker.assert_alive())
     finally:
         broker.stop()
 
