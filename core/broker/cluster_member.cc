@@ -3,6 +3,7 @@
 #include "core/base/backoff.h"
 #include "core/broker/admin/topic_rules.h"
 #include "core/broker/txn/write_markers.h"
+#include "core/broker/zk/zk_continuity.h"
 #include "core/broker/zk/zk_reads.h"
 #include "core/config/internal_replication.h"
 #include "core/kafka/config_resource.h"
@@ -384,18 +385,16 @@ void ClusterMember::check_replication_later(std::vector<std::string> logged) {
   }));
 }
 
-// After session expiry, ZooKeeper may hold a different cluster. The broker must not join it: its topics do not exist
-// there.
+// The port checks each server to which it connects. The cluster's znodes can also be deleted or replaced during a
+// connection, and the broker must not join what is there then.
 void ClusterMember::register_again(std::move_only_function<void(Fallible<void>)> done) {
   registration_.find_cluster_id([this, d = std::move(done)](Fallible<std::string> found) mutable {
     cluster_lost_ = found && *found != broker_.cluster_id();
     if (!found) return d(std::unexpected(std::move(found.error())));
-    if (!found->empty() && *found != broker_.cluster_id()) {
-      return d(failure(other_cluster_in_zookeeper(*found, broker_.cluster_id())));
-    }
+    if (cluster_lost_) return d(std::unexpected(wrong_cluster_in_zookeeper(*found, broker_.cluster_id())));
 
     // Even if the registration fails, the broker must notice changes such as a deleted user.
-    if (!found->empty()) changes_.follow();
+    changes_.follow();
 
     // If no other process has used this broker id in the meantime, the broker can register at once.
     register_now(std::move(d), [this, session = zk_.session_id()](Done prepared) {
@@ -431,6 +430,13 @@ void ClusterMember::register_now(std::move_only_function<void(Fallible<void>)> d
 void ClusterMember::on_session_expired() {
   registered_ = false;
   set_awaiting_roles(true);
+}
+
+// The next registration clears both.
+void ClusterMember::on_wrong_zookeeper(const Failure& why) {
+  if (!joined_) return;
+  admin_.set_registration_error(why.text());
+  broker_.set_unregistered(true);
 }
 
 void ClusterMember::on_connection_changed(bool connected) {

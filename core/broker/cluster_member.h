@@ -96,6 +96,7 @@ class ClusterMember : private ZkPort::Listener {
  private:
   void on_watch(ZkWatch what, const std::string& path) override;
   void on_session_expired() override;
+  void on_wrong_zookeeper(const Failure& why) override;
   void on_connection_changed(bool connected) override;
   void set_awaiting_roles(bool awaiting);
   void renew_lease(TimePoint now);

@@ -2,6 +2,7 @@
 
 #include <boost/json.hpp>
 
+#include "core/kafka/znode/paths.h"
 #include "core/text/json_fields.h"
 
 namespace kz::broker {
@@ -91,7 +92,7 @@ std::string acl_root_path(PatternType pattern) {
   return pattern == PatternType::kPrefixed ? "/kafka-acl-extended/prefixed" : "/kafka-acl";
 }
 std::string acl_changes_path(PatternType pattern) {
-  return pattern == PatternType::kPrefixed ? "/kafka-acl-extended-changes" : "/kafka-acl-changes";
+  return pattern == PatternType::kPrefixed ? zkpath::kPrefixedAclChanges : zkpath::kAclChanges;
 }
 std::string acl_path(const AclResource& resource) {
   return acl_root_path(resource.pattern) + "/" + std::string(resource_name(resource.type)) + "/" + resource.name;

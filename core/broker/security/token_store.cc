@@ -17,7 +17,6 @@ using kafka::ErrorCode;
 namespace {
 
 constexpr const char* kTokens = "/delegation_token/tokens";
-constexpr const char* kTokenChanges = "/delegation_token/token_changes";
 // Any user can create a token with a long renewer list. A write above jute.maxbuffer would make ZooKeeper drop the
 // broker's connection.
 constexpr size_t kTokenBytesMax = 64 * 1024;
@@ -79,7 +78,8 @@ TokenStore::TokenStore(Config config, ZkPort& zk, Executor& executor, Rng& rng, 
       rng_(rng),
       credentials_(credentials),
       is_controller_(std::move(is_controller)),
-      notifications_(zk, executor, std::string(kTokenChanges) + "/token_change_", [this] { schedule_reload(); }),
+      notifications_(zk, executor, std::string(zkpath::kTokenChanges) + "/token_change_",
+                     [this] { schedule_reload(); }),
       queue_(executor) {
   zk_.add_listener(this);
 }
@@ -109,7 +109,7 @@ void TokenStore::start(std::move_only_function<void(ZkCode)> done) {
 }
 
 void TokenStore::on_watch(ZkWatch what, const std::string& path) {
-  if (started_ && what == ZkWatch::kChildrenChanged && path == kTokenChanges)
+  if (started_ && what == ZkWatch::kChildrenChanged && path == zkpath::kTokenChanges)
     queue_.add([this] { return process_notifications(); });
 }
 
@@ -119,7 +119,7 @@ void TokenStore::schedule_reload() {
 
 Task<> TokenStore::load(std::move_only_function<void(ZkCode)> done) {
   // A reload (no `done`) goes on after a failure. The znodes usually exist, and a revocation must not wait for them.
-  for (const char* path : {"/delegation_token", kTokens, kTokenChanges}) {
+  for (const char* path : {"/delegation_token", kTokens, zkpath::kTokenChanges}) {
     const ZkResult created = co_await zk_send(zk_, ZkRequest::create(path));
     if (created.ok() || created.code == ZkCode::kNodeExists || !done) continue;
     done(created.code);

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "core/broker/zk/zk_continuity.h"
 #include "core/broker/zk/zk_reads.h"
 #include "core/kafka/znode/paths.h"
 #include "core/text/join.h"
@@ -52,14 +53,6 @@ Fallible<void> check_distinct_endpoints(const zkdata::BrokerNode& own, const zkd
       "unique, reachable address in advertised.listeners. If broker {1} has been removed, start this broker again "
       "after that broker's session has expired",
       common, other.id));
-}
-
-std::string other_cluster_in_zookeeper(std::string_view theirs, std::string_view own) {
-  return fmt::format(
-      "ZooKeeper now contains Kafka cluster {}, but this broker belongs to {}: ZooKeeper lost its data, or a "
-      "different server is running at its address. Restore ZooKeeper's old dataDir and restart it; the brokers will "
-      "rejoin automatically. Until then they keep serving their partitions, but topics cannot be created or changed",
-      theirs, own);
 }
 
 void Registration::ensure_paths(std::move_only_function<void(Fallible<void>)> done) {
@@ -212,7 +205,7 @@ void Registration::create_node(std::shared_ptr<Attempt> attempt) {
     } else if (r.code == ZkCode::kNodeExists) {
       inspect(std::move(attempt));
     } else if (r.code == ZkCode::kNoNode) {
-      attempt->done(failure(std::string(kEmptyZooKeeper)));
+      attempt->done(std::unexpected(wrong_cluster_in_zookeeper({}, {})));
     } else {
       attempt->done(zk_error("registering the broker", r.code));
     }

@@ -19,15 +19,6 @@
 
 namespace kz::broker {
 
-// The registration error when ZooKeeper has lost Kafka's znodes while the broker was running.
-inline constexpr std::string_view kEmptyZooKeeper =
-    "ZooKeeper no longer has any data for this Kafka cluster: it restarted with an empty dataDir, or a different "
-    "server is running at its address. Restore ZooKeeper's old dataDir and restart it; the brokers will rejoin "
-    "automatically. Until then they keep serving their partitions, but topics cannot be created or changed";
-
-// The registration error when ZooKeeper now contains a different cluster.
-std::string other_cluster_in_zookeeper(std::string_view theirs, std::string_view own);
-
 // Fails if `own` and `other` advertise the same address.
 Fallible<void> check_distinct_endpoints(const zkdata::BrokerNode& own, const zkdata::BrokerNode& other);
 

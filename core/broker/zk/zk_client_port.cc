@@ -36,11 +36,8 @@ ZkClientPort::ZkClientPort(Config config, Connector& connector, Executor& execut
   client_.set_listener([this](client::ZkEvent event) { on_event(event); });
   // Each read sets its watch again, because ZooKeeper drops a watch silently if it fires while an ACL forbids reading.
   client_.set_default_watcher([this](const client::ZkWatchEvent& event) { fire(event); });
-  client_.set_bad_peer([this](const std::string& peer, Error reason, const std::string& first_bytes) {
-    std::string line = client::zookeeper_peer_hint(peer, reason, first_bytes);
-    if (line.empty() && known_session_ == 0 && reason.code == Errc::kDisconnected) line = client::no_session_hint(peer);
-    if (!line.empty() && hints_.insert(line).second) log_.warn("{}", line);
-  });
+  client_.set_bad_peer(std::bind_front(&ZkClientPort::on_bad_peer, this));
+  client_.set_server_check([this] { continuity_.check(std::bind_front(&ZkClientPort::on_server_checked, this)); });
 }
 
 ZkClientPort::~ZkClientPort() = default;
@@ -65,6 +62,7 @@ void ZkClientPort::start(std::move_only_function<void(Fallible<void>)> done) {
   }));
   log_.info("Waiting until connected.");
   client_.start();
+  refresh_continuity_later();
 }
 
 void ZkClientPort::take_over(const SavedSession& old, std::function<void()> done) {
@@ -89,8 +87,8 @@ void ZkClientPort::on_event(client::ZkEvent event) {
   switch (event) {
     case client::ZkEvent::kConnected:
       count_event(&ZkSessionEvents::sync_connects);
-      failed_attempts_ = 0;
       hints_.clear();
+      continuity_.refresh();
       each_listener([](Listener& l) { l.on_connection_changed(true); });
       if (!first_) {
         log_.info("Reconnected to ZooKeeper at {} with {} session 0x{:x}", client_.server(),
@@ -111,10 +109,10 @@ void ZkClientPort::on_event(client::ZkEvent event) {
       }
       break;
     case client::ZkEvent::kAttemptFailed:
-      if (!first_ && !closing_) maybe_start_probe();
       break;
     case client::ZkEvent::kDisconnected:
       count_event(&ZkSessionEvents::disconnects);
+      disconnected_at_ = executor_.clock();
       each_listener([](Listener& l) { l.on_connection_changed(false); });
       break;
     case client::ZkEvent::kExpired:
@@ -143,54 +141,36 @@ void ZkClientPort::replace_session() {
   }));
 }
 
-void ZkClientPort::maybe_start_probe() {
-  // Probe only on the third failure and on every tenth one after it, because ZooKeeper may simply be down.
-  if (++failed_attempts_ % 10 != 3 || probe_) return;
-  executor_.post(lifetime_.guard([this] {
-    if (!closing_ && !client_.connected()) start_probe();
-  }));
+void ZkClientPort::on_bad_peer(const std::string& peer, Error reason, const std::string& first_bytes) {
+  std::string line = client::zookeeper_peer_hint(peer, reason, first_bytes);
+  if (line.empty() && reason.code == Errc::kDisconnected && !client_.connected()) {
+    // Servers also close connections during each election, so a running broker is silent about it at first.
+    if (known_session_ == 0) {
+      line = client::no_session_hint(peer);
+    } else if (executor_.clock() - disconnected_at_ >= ms(config_.session_timeout_ms)) {
+      line = session_not_granted(peer).text();
+    }
+  }
+  if (!line.empty() && hints_.insert(line).second) log_.warn("{}", line);
 }
 
-void ZkClientPort::start_probe() {
-  // One failed probe is simply given up.
-  probe_ = std::make_unique<ZkClient>(client_config(config_, LostRequests::kFail), connector_, executor_, rng_);
+void ZkClientPort::on_server_checked(const Fallible<void>& checked) {
+  if (checked) return client_.accept_server();
 
-  // The probe has ended. If it found no /brokers/ids while the main session is still locked out, give that session up.
-  const auto dismiss = [this](bool empty) {
-    // The probe must not be destroyed inside its own callback.
-    executor_.post(lifetime_.guard([this, empty] {
-      if (!probe_) return;
-      probe_.reset();
-      // If ZooKeeper has data, as after a restore from a backup, the client keeps retrying until its zxid catches up.
-      if (!empty || closing_ || client_.connected()) return;
-      log_.error("Abandoning session 0x{:x}: ZooKeeper has lost its data and rejects the session",
-                 static_cast<uint64_t>(known_session_));
-      client_.expire_session_locally();
-    }));
-  };
+  const std::string line = fmt::format("Not using the server at {}. {}", client_.server(), checked.error());
+  if (hints_.insert(line).second) log_.error("{}", line);
+  client_.reject_server();
+  each_listener([&](Listener& l) { l.on_wrong_zookeeper(checked.error()); });
+}
 
-  // A probe that has a session is destroyed only after closing it, even if the main session has reconnected.
-  auto empty = std::make_shared<bool>(false);
-  probe_->set_listener([this, dismiss, empty, connected = false](client::ZkEvent event) mutable {
-    switch (event) {
-      case client::ZkEvent::kConnected:
-        if (std::exchange(connected, true)) return;
-        return probe_->exists("/brokers/ids", {}, [this, empty](zk::KeeperCode code, const zk::Stat&) {
-          *empty = code == zk::KeeperCode::kNoNode;
-          probe_->close();
-        });
-      case client::ZkEvent::kDisconnected:
-        return probe_->close();
-      case client::ZkEvent::kAttemptFailed:
-        if (!connected) dismiss(false);
-        return;
-      case client::ZkEvent::kExpired:
-      case client::ZkEvent::kAuthFailed:
-      case client::ZkEvent::kClosed:
-        return dismiss(*empty);
-    }
-  });
-  probe_->start();
+// A broker that is not the controller hears nothing of most changes in ZooKeeper.
+void ZkClientPort::refresh_continuity_later() {
+  constexpr Duration kInterval = ms(5000);
+  executor_.after(kInterval, lifetime_.guard([this] {
+    if (closing_) return;
+    if (client_.connected()) continuity_.refresh();
+    refresh_continuity_later();
+  }));
 }
 
 // The client prepends the chroot to every path, so these are raw requests. A znode that exists is never created,
@@ -258,12 +238,14 @@ void ZkClientPort::fire(const client::ZkWatchEvent& event) {
       return;
   }
   const std::string path = event.path;
+  continuity_.on_watch(path);
   each_listener([&](Listener& l) { l.on_watch(what, path); });
 }
 
 ZkPort::Done ZkClientPort::timed(Done done) {
   return [this, started = executor_.clock(), inner = std::move(done)](auto&& result) mutable {
     request_timer_.record(executor_.clock() - started, executor_.clock());
+    continuity_.on_response();
     inner(std::forward<decltype(result)>(result));
   };
 }

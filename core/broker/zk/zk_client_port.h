@@ -1,6 +1,7 @@
 // Implements ZkPort with client::ZkClient. It creates the chroot, opens a new session after an expiration, and sets
 // each watch only once. It can also close the session of a crashed predecessor, which removes that process's ephemeral
-// znodes immediately (see core/client/zk/zk_client.h).
+// znodes immediately (see core/client/zk/zk_client.h). No request and no watch reaches a server that has not passed the
+// check of ZkContinuity.
 // Source: kafka/zookeeper/ZooKeeperClient.scala @ 3.4.0. Thread rule: owned by one executor.
 #pragma once
 #include <memory>
@@ -17,6 +18,7 @@
 #include "core/base/rng.h"
 #include "core/broker/metrics/event_timer.h"
 #include "core/broker/metrics/zk_session_events.h"
+#include "core/broker/zk/zk_continuity.h"
 #include "core/broker/zk/zk_port.h"
 #include "core/broker/zk/zk_reads.h"
 #include "core/client/zk/zk_client.h"
@@ -70,10 +72,9 @@ class ZkClientPort final : public ZkPort {
   void remove_listener(Listener* listener) override { std::erase(listeners_, listener); }
 
  private:
-  // A server that has lost its data silently rejects every client that has seen a higher zxid. A new client is
-  // accepted, so a separate probe session checks whether the cluster's znodes still exist.
-  void maybe_start_probe();
-  void start_probe();
+  void on_bad_peer(const std::string& peer, Error reason, const std::string& first_bytes);
+  void on_server_checked(const Fallible<void>& checked);
+  void refresh_continuity_later();
   void on_event(client::ZkEvent event);
   // Tells the listeners that the session has ended, and opens a new one.
   void replace_session();
@@ -101,9 +102,9 @@ class ZkClientPort final : public ZkPort {
   log::Logger log_;
   EventTimer request_timer_;
   client::ZkClient client_;
+  ZkContinuity continuity_{client_};
   std::unique_ptr<client::ZkClient> predecessor_;
-  std::unique_ptr<client::ZkClient> probe_;
-  int failed_attempts_ = 0;      // since the last connection
+  TimePoint disconnected_at_;
   std::set<std::string> hints_;  // hints logged since the last connection
   Guarded<ZkSessionEvents> events_;
   std::vector<Listener*> listeners_;

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/failure.h"
 #include "core/base/ids.h"
 
 namespace kz::broker {
@@ -109,6 +110,9 @@ class ZkPort {
     virtual void on_watch(ZkWatch what, const std::string& path) = 0;
     virtual void on_session_expired() {}
     virtual void on_session_ready() {}
+    // A server does not continue the data that this broker has seen. The session has ended, and the port opens no new
+    // one until it finds a server that does.
+    virtual void on_wrong_zookeeper(const Failure& /*why*/) {}
     // The connection was lost or established. While it is lost, the session may expire unnoticed.
     virtual void on_connection_changed(bool /*connected*/) {}
   };

@@ -136,6 +136,23 @@ ZkClient::~ZkClient() {
   executor_.cancel(connect_timer_);
 }
 
+void ZkClient::set_server_check(std::function<void()> check) {
+  server_check_ = std::move(check);
+  session_.require_server_check();
+}
+
+void ZkClient::accept_server() {
+  in_server_check_ = false;
+  ZkSession::Output out;
+  session_.accept_server(executor_.now().mono, out);
+  run(std::move(out));
+}
+
+void ZkClient::reject_server() {
+  in_server_check_ = false;
+  session_.used() ? expire_session_locally() : lost("the server was rejected");
+}
+
 void ZkClient::start() { resume(0, std::string(16, '\0')); }
 
 void ZkClient::resume(SessionId id, std::string password) {
@@ -311,10 +328,10 @@ void ZkClient::run(ZkSession::Output out) {
   }
   // The next session must not depend on the one server that rejects us.
   if (happened == SessionEvent::kAuthFailed) next_host_ = (next_host_ + 1) % where_.hosts.size();
-  if (happened == SessionEvent::kConnected) {
-    tried_ = 0;
+  if (happened == SessionEvent::kConnected) tried_ = 0;
+  // The check gets as much time as any request, because it may wait for the ensemble's disks.
+  if (happened == SessionEvent::kConnected || happened == SessionEvent::kCheckServer)
     attempt_deadline_ = TimePoint::max();
-  }
   if (started_) arm_timer();
 
   const auto alive = lifetime_.token();
@@ -335,6 +352,10 @@ void ZkClient::run(ZkSession::Output out) {
     emit(ZkEvent::kAuthFailed);
   } else if (happened == SessionEvent::kBroken) {
     lost(out.why);
+  } else if (happened == SessionEvent::kCheckServer) {
+    in_server_check_ = true;
+    server_check_();
+    if (!alive.expired()) in_server_check_ = false;
   }
 }
 
@@ -392,6 +413,7 @@ std::string ZkClient::strip(std::string path) const {
 }
 
 void ZkClient::submit(ZkSession::Request request) {
+  request.checks_server = in_server_check_;
   ZkSession::Output out;
   session_.submit(std::move(request), executor_.now().mono, out);
   // Post the callbacks, because they must not run inside the caller's call.

@@ -132,6 +132,13 @@ class ZkClient final : private ConnectionHandler {
   // Receives the error and the peer's first bytes when a connection fails, so that tools can print a hint.
   using BadPeer = std::function<void(const std::string& host_port, Error why, const std::string& first_bytes)>;
   void set_bad_peer(BadPeer fn) { bad_peer_ = std::move(fn); }
+  // Calls `check` on every connection, before kConnected. The operations that it submits before it returns go to that
+  // server, or fail with kConnectionLoss. All others wait until it has led to accept_server() or reject_server().
+  void set_server_check(std::function<void()> check);
+  void accept_server();
+  // Goes on to the next host. A session that has been in use is expired locally, because each further attempt would
+  // keep its ephemeral nodes alive on a server where nobody acts on them.
+  void reject_server();
 
   // Starts connecting with a new session. May be called again after kExpired; the auth info is then resent.
   void start();
@@ -149,6 +156,7 @@ class ZkClient final : private ConnectionHandler {
 
   bool connected() const { return session_.connected(); }
   bool logging_in() const { return session_.logging_in(); }
+  bool checking_server() const { return session_.checking_server(); }
   bool over() const { return session_.over(); }
   bool read_only() const { return session_.read_only(); }
   bool resumed() const { return session_.resumed(); }
@@ -225,6 +233,8 @@ class ZkClient final : private ConnectionHandler {
   ZkWatches::Watcher default_watcher_;
   Listener listener_;
   BadPeer bad_peer_;
+  std::function<void()> server_check_;
+  bool in_server_check_ = false;  // server_check_ is being called
   ConnId conn_ = 0;
   bool tcp_up_ = false;
   bool started_ = false;

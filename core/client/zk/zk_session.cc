@@ -55,6 +55,7 @@ void ZkSession::submit(Request request, TimePoint now, Output& out) {
     out.calls.emplace_back([done = std::move(request.done)]() mutable { done(zk::KeeperCode::kSessionExpired, {}); });
     return;
   }
+  if (request.checks_server) return send(std::move(request), now, out);
   queued_.push_back(std::move(request));
   transmit(now, out);
 }
@@ -62,12 +63,15 @@ void ZkSession::submit(Request request, TimePoint now, Output& out) {
 void ZkSession::transmit(TimePoint now, Output& out) {
   if (phase_ != Phase::kConnected) return;
   while (!queued_.empty()) {
-    Pending p{next_xid_, std::move(queued_.front())};
+    send(std::move(queued_.front()), now, out);
     queued_.pop_front();
-    next_xid_ = next_xid_ == INT32_MAX ? 1 : next_xid_ + 1;
-    frame(p.xid, p.request.type, p.request.body, now, out);
-    pending_.push_back(std::move(p));
   }
+}
+
+void ZkSession::send(Request request, TimePoint now, Output& out) {
+  frame(next_xid_, request.type, request.body, now, out);
+  pending_.push_back({next_xid_, std::move(request)});
+  next_xid_ = next_xid_ == INT32_MAX ? 1 : next_xid_ + 1;
 }
 
 void ZkSession::send_auth(const Auth& auth, TimePoint now, Output& out) {
@@ -103,7 +107,7 @@ void ZkSession::on_transport_up(TimePoint now, Output& out) {
 void ZkSession::on_frame(const Slice& bytes, TimePoint now, Output& out) {
   last_received_ = now;
   if (phase_ == Phase::kHandshake) return on_connect_response(bytes, now, out);
-  if (phase_ != Phase::kConnected && phase_ != Phase::kSasl) return;
+  if (!exchanges_requests() && phase_ != Phase::kSasl) return;
 
   Reader r(bytes);
   const int32_t xid = r.i32();
@@ -135,7 +139,8 @@ void ZkSession::on_frame(const Slice& bytes, TimePoint now, Output& out) {
     return;
   }
 
-  if (zxid > 0) last_zxid_ = std::max(last_zxid_, zxid);
+  // The zxid of a server that may yet be rejected would lock this client out of the right ones.
+  if (connected()) last_zxid_ = std::max(last_zxid_, zxid);
   on_reply(xid, err, bytes.sub(r.position()), out);
 }
 
@@ -154,7 +159,7 @@ void ZkSession::on_connect_response(const Slice& bytes, TimePoint now, Output& o
   negotiated_ms_ = response.timeout_ms;
   read_only_ = response.read_only.value_or(false);
   if (gssapi_factory_) return begin_gssapi(now, out);
-  if (!login_) return established(now, out);
+  if (!login_) return logged_in(now, out);
   phase_ = Phase::kSasl;
   sasl_.emplace(zk::kClientSaslService, login_->user, login_->password, nonce_());
   send_sasl({}, now, out);
@@ -176,7 +181,7 @@ void ZkSession::on_sasl(zk::KeeperCode err, const Slice& body, TimePoint now, Ou
       return send_sasl(step.token, now, out);
     case zk::SaslStep::Kind::kDone:
       sasl_.reset();
-      return established(now, out);
+      return logged_in(now, out);
     case zk::SaslStep::Kind::kFailed:
       sasl_.reset();
       out.why = step.why.empty() ? "the server rejected the SASL credentials" : "the server's SASL response is invalid";
@@ -212,12 +217,18 @@ void ZkSession::on_gssapi_step(sasl::GssapiStep step, TimePoint now, Output& out
   gssapi_.reset();
   if (step.kind == sasl::Step::Kind::kDone) {
     gssapi_since_.reset();
-    return established(now, out);
+    return logged_in(now, out);
   }
   out.gssapi_error = std::move(step.why);
   out.why = "the Kerberos login failed";
   if (!used_ && ++gssapi_failures_ >= hosts_) return end(zk::KeeperCode::kAuthFailed, SessionEvent::kAuthFailed, out);
   out.happened = SessionEvent::kBroken;
+}
+
+void ZkSession::logged_in(TimePoint now, Output& out) {
+  if (!checks_servers_) return established(now, out);
+  phase_ = Phase::kChecking;
+  out.happened = SessionEvent::kCheckServer;
 }
 
 void ZkSession::established(TimePoint now, Output& out) {
@@ -349,7 +360,7 @@ void ZkSession::on_transport_lost(Output& out) {
   // closeSession is not retried, because the session may already be closed. The owner decides what to do.
   std::deque<Request> kept;
   for (Pending& p : pending_) {
-    if (retry_lost_ && p.request.type != zk::OpCode::kCloseSession) {
+    if (retry_lost_ && !p.request.checks_server && p.request.type != zk::OpCode::kCloseSession) {
       ++p.request.losses;
       kept.push_back(std::move(p.request));
     } else {
@@ -409,7 +420,7 @@ void ZkSession::on_tick(TimePoint now, Output& out) {
     }
     return;
   }
-  if (phase_ != Phase::kConnected) return;
+  if (!exchanges_requests()) return;
   if (now - last_received_ >= ms(int64_t{negotiated_ms_} * 2 / 3)) {
     out.happened = SessionEvent::kBroken;
     out.why = "server has not been heard from";
@@ -423,7 +434,7 @@ void ZkSession::on_tick(TimePoint now, Output& out) {
 
 TimePoint ZkSession::deadline() const {
   if (phase_ == Phase::kHandshake || phase_ == Phase::kSasl) return last_received_ + ms(requested_timeout_ms_);
-  if (phase_ != Phase::kConnected) return TimePoint::max();
+  if (!exchanges_requests()) return TimePoint::max();
   return std::min(last_received_ + ms(int64_t{negotiated_ms_} * 2 / 3), last_sent_ + ms(negotiated_ms_ / 3));
 }
 

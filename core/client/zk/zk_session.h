@@ -36,12 +36,13 @@ class ZkSession {
     std::string path;  // the path to watch
     ZkWatches::Watcher watcher{};
     zk::WatcherType remove_type = zk::WatcherType::kAny;
-    bool remove_local = false;  // remove the watches even if no server is reachable
-    int losses = 0;             // connections lost while this request was in flight
+    bool remove_local = false;   // remove the watches even if no server is reachable
+    bool checks_server = false;  // sent while all other requests wait, and never resent
+    int losses = 0;              // connections lost while this request was in flight
   };
   static constexpr size_t kLargeBytes = 64 * 1024;  // smaller requests are assumed to fit any jute.maxbuffer
   static constexpr int kLossesMax = 3;
-  enum class SessionEvent : uint8_t { kNothing, kConnected, kExpired, kAuthFailed, kClosed, kBroken };
+  enum class SessionEvent : uint8_t { kNothing, kCheckServer, kConnected, kExpired, kAuthFailed, kClosed, kBroken };
   // The effects of one step. The owner sends the frames and then runs the calls in order, outside the state machine.
   struct Output {
     std::vector<Slice> frames;
@@ -64,6 +65,10 @@ class ZkSession {
   // timeout.
   void set_gssapi(std::function<std::unique_ptr<sasl::GssapiExchange>()> factory, size_t hosts);
   void on_gssapi_step(sasl::GssapiStep step, TimePoint now, Output& out);
+  // Makes every connection report kCheckServer after its login. Until accept_server(), the session sends only the
+  // requests that check the server, restores no watches, and ignores the server's zxid.
+  void require_server_check() { checks_servers_ = true; }
+  void accept_server(TimePoint now, Output& out) { established(now, out); }
   // Starts a new session (ID 0) or resumes an existing one. Clears the watches and keeps the auth info.
   void begin(SessionId id, std::string password, int32_t timeout_ms);
   void submit(Request request, TimePoint now, Output& out);
@@ -88,6 +93,8 @@ class ZkSession {
 
   bool connected() const { return phase_ == Phase::kConnected; }
   bool logging_in() const { return phase_ == Phase::kSasl; }
+  bool checking_server() const { return phase_ == Phase::kChecking; }
+  bool used() const { return used_; }
   bool over() const { return phase_ == Phase::kOver; }
   bool resumed() const { return resumed_; }
   bool read_only() const { return connected() && read_only_; }  // the server serves reads only
@@ -101,7 +108,7 @@ class ZkSession {
   size_t take_rejected_bytes() { return std::exchange(rejected_bytes_, 0); }
 
  private:
-  enum class Phase : uint8_t { kDown, kHandshake, kSasl, kConnected, kOver };
+  enum class Phase : uint8_t { kDown, kHandshake, kSasl, kChecking, kConnected, kOver };
   struct Pending {
     int32_t xid = 0;
     Request request;
@@ -116,10 +123,13 @@ class ZkSession {
   void on_sasl(zk::KeeperCode err, const Slice& body, TimePoint now, Output& out);
   void begin_gssapi(TimePoint now, Output& out);
   void on_gssapi_response(zk::KeeperCode err, const Slice& body, Output& out);
+  void logged_in(TimePoint now, Output& out);
   void established(TimePoint now, Output& out);
+  bool exchanges_requests() const { return connected() || checking_server(); }
   void on_event(const Slice& body, int64_t zxid, Output& out);
   void on_reply(int32_t xid, zk::KeeperCode err, Slice body, Output& out);
   void transmit(TimePoint now, Output& out);
+  void send(Request request, TimePoint now, Output& out);
   void frame(int32_t xid, zk::OpCode type, Bytes body, TimePoint now, Output& out);
   void send_auth(const Auth& auth, TimePoint now, Output& out);
   void rearm_watches(TimePoint now, Output& out);
@@ -132,6 +142,7 @@ class ZkSession {
 
   const bool retry_lost_;
   const bool may_read_only_;
+  bool checks_servers_ = false;
   bool read_only_ = false;
   Phase phase_ = Phase::kDown;
   SessionId id_ = 0;

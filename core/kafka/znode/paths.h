@@ -25,6 +25,9 @@ inline constexpr const char* kIsrNotifications = "/isr_change_notification";
 inline constexpr const char* kLogDirNotifications = "/log_dir_event_notification";
 inline constexpr const char* kLogDirEventPrefix = "/log_dir_event_notification/log_dir_event_";
 inline constexpr const char* kProducerIdBlock = "/latest_producer_id_block";
+inline constexpr const char* kAclChanges = "/kafka-acl-changes";
+inline constexpr const char* kPrefixedAclChanges = "/kafka-acl-extended-changes";
+inline constexpr const char* kTokenChanges = "/delegation_token/token_changes";
 inline constexpr const char* kFeature = "/feature";
 inline constexpr const char* kDefaultEntity = "<default>";
 

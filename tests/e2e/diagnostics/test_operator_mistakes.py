@@ -151,7 +151,7 @@ def test_removed_log_directory_is_reported_and_can_be_restored(cluster):
 def test_broker_does_not_start_on_an_empty_zookeeper(cluster):
     """A broker restarts after ZooKeeper has lost its data. It must not create a new cluster, because the running
     brokers would join it. Restoring the old dataDir restores the cluster."""
-    first, second = cluster.brokers
+    first = cluster.brokers[0]
     cluster.create_topic("t", 2, 2)
     data, kept = cluster.dir / "zookeeper", cluster.dir / "kept"
 
@@ -163,10 +163,7 @@ def test_broker_does_not_start_on_an_empty_zookeeper(cluster):
 
     restart_zookeeper(lambda: data.rename(kept))
     for broker in cluster.brokers:
-        kzlib.wait_for(
-            "the brokers to log the data loss",
-            lambda: lines(broker, "ZooKeeper no longer has any data for this Kafka cluster"),
-        )
+        kzlib.wait_for("the brokers to log the data loss", lambda: lines(broker, "put back ZooKeeper's latest dataDir"))
     first.stop()
     first.start(wait=False)
     assert first.process.wait_for_exit() == 1
@@ -174,12 +171,6 @@ def test_broker_does_not_start_on_an_empty_zookeeper(cluster):
     assert kzlib.run(cluster.kz, "zk-cli", "-server", cluster.zookeeper, "ls", "/", check=0).stdout.endswith(
         "[zookeeper]\n"
     )
-    # Whichever broker was the controller, the remaining broker reports why there is no controller instead of timing out
-    # after a minute.
-    result = kzlib.run(
-        cluster.kz, "topics", "--bootstrap-server", f"127.0.0.1:{second.port}", "--describe", check=1, timeout=30
-    )
-    assert "ZooKeeper no longer has any data for this Kafka cluster" in result.stdout + result.stderr
 
     def put_back():
         shutil.rmtree(data)

@@ -1,4 +1,4 @@
-"""A broker logs when it has reconnected to ZooKeeper. Brokers and tools close their probe sessions."""
+"""A broker logs when it has reconnected to ZooKeeper. Tools close their probe sessions."""
 
 import contextlib
 import re
@@ -64,7 +64,7 @@ class SessionFilter:
                 client.shutdown(socket.SHUT_RDWR)
 
 
-def test_reconnection_is_logged_and_probe_sessions_are_closed(kz, tmp_path):
+def test_a_broker_that_is_turned_away_keeps_its_session_and_logs_its_return(kz, tmp_path):
     zookeeper = zklib.ZkServer(kz, tmp_path / "zk", "maxSessionTimeout=600000\n").start()
     proxy = SessionFilter(zookeeper.port)
     properties = tmp_path / "server.properties"
@@ -78,13 +78,13 @@ def test_reconnection_is_logged_and_probe_sessions_are_closed(kz, tmp_path):
         assert "Reconnected" not in broker.output()
         proxy.rejecting = True
         proxy.disconnect()
-        kzlib.wait_for("a probe session", lambda: len(proxy.opened) > 1)
+        kzlib.wait_for("several attempts", lambda: len(proxy.clients) > 6)
         proxy.rejecting = False
         kzlib.wait_for(
             "the log line",
             lambda: re.search(r"Reconnected to ZooKeeper at \S+ with the existing session 0x", broker.output()),
         )
-        kzlib.wait_for("every probe session to be closed", lambda: set(proxy.closed) == set(proxy.opened[1:]))
+        assert len(proxy.opened) == 1
     finally:
         broker.stop()
         zookeeper.stop()

@@ -63,9 +63,7 @@ TEST_CASE("a broker that cannot re-register applies a config change only if the 
     cluster = "another";
     expected = "604800000";
   }
-  n.session->create("/cluster", "", ZkMode::kPersistent, [](const ZkResult&) {});
-  n.session->create("/cluster/id", R"({"version":"1","id":")" + cluster + "\"}", ZkMode::kPersistent,
-                    [](const ZkResult&) {});
+  n.session->set(zkpath::kClusterId, zkdata::encode_cluster_id(cluster), -1, [](const ZkResult&) {});
   n.data.reactor.run();
   n.session->expire();
   n.data.reactor.run();

@@ -65,6 +65,9 @@ struct Node {
     data.apis = std::make_unique<KafkaApis>(std::move(services));
     Registration paths(*session, data.reactor, rng);
     paths.ensure_paths([](Fallible<void> r) { REQUIRE(r.has_value()); });
+    session->create("/cluster", "", ZkMode::kPersistent, [](const ZkResult&) {});
+    session->create(zkpath::kClusterId, zkdata::encode_cluster_id(data.broker->cluster_id()), ZkMode::kPersistent,
+                    [](const ZkResult&) {});
     data.reactor.run();
     bool joined = false;
     member->load_configs([&](Fallible<void> loaded) {

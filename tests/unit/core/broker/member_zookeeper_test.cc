@@ -104,10 +104,6 @@ TEST_CASE("a broker registers when its id is free again, and gives up what the o
   FakeZkSession clone(n.zk);
   const auto succeeds = [](const ZkResult& r) { REQUIRE(r.ok()); };
   const std::string path = zkpath::broker(DataFixture::kSelf), state_path = zkpath::state({"t", 0});
-  clone.create("/cluster", {}, ZkMode::kPersistent, succeeds);
-  clone.create(zkpath::kClusterId, zkdata::encode_cluster_id(n.data.broker->cluster_id()), ZkMode::kPersistent,
-               succeeds);
-  n.data.reactor.run();
   const std::string own_registration = n.zk.data(path);
   n.session->expire();
   clone.create(path, "{}", ZkMode::kEphemeral, succeeds);
@@ -203,5 +199,5 @@ TEST_CASE("a broker does not join a different cluster that appears in its ZooKee
   CHECK(n.zk.children(zkpath::kBrokerIds).empty());
   const std::string why = text(n.create("u").error_message);
   CHECK(why.starts_with("ZooKeeper now contains Kafka cluster " + theirs + ", but this broker belongs to cluster-id-"));
-  CHECK(why.find("Restore ZooKeeper's old dataDir") != std::string::npos);
+  CHECK(why.find("put back ZooKeeper's latest dataDir") != std::string::npos);
 }

@@ -31,10 +31,15 @@ export const findingsZh: Record<string, string> = {
     "zookeeper.connect 中的节点不属于同一个集群，数据各不相同：{servers}",
   "give all of them the same server.N lines in zoo.cfg and a myid file, or list only one of them in zookeeper.connect":
     "在各节点的 zoo.cfg 中写入相同的 server.N 配置并创建 myid 文件，或在 zookeeper.connect 中只保留一个节点",
-  "ZooKeeper no longer has any data for this Kafka cluster: it restarted with an empty dataDir, or a different server is running at its address. Restore ZooKeeper's old dataDir and restart it; the brokers will rejoin automatically. Until then they keep serving their partitions, but topics cannot be created or changed":
-    "ZooKeeper 中已没有此 Kafka 集群的数据：它重启时 dataDir 为空，或者该地址上运行的是另一个实例。请恢复 ZooKeeper 原来的 dataDir 并重启，Broker 会自动重新加入。在此之前，现有分区仍可读写，但无法创建或修改主题",
-  "ZooKeeper now contains Kafka cluster {other}, but this broker belongs to {own}: ZooKeeper lost its data, or a different server is running at its address. Restore ZooKeeper's old dataDir and restart it; the brokers will rejoin automatically. Until then they keep serving their partitions, but topics cannot be created or changed":
-    "ZooKeeper 中现在是 Kafka 集群 {other}，而此 Broker 属于 {own}：ZooKeeper 丢失了数据，或者该地址上运行的是另一个实例。请恢复 ZooKeeper 原来的 dataDir 并重启，Broker 会自动重新加入。在此之前，现有分区仍可读写，但无法创建或修改主题",
+  "ZooKeeper no longer has any data for this Kafka cluster: {*cause}; {*remedy}":
+    "ZooKeeper 中已没有此 Kafka 集群的数据：{*cause}；{*remedy}",
+  "ZooKeeper now contains Kafka cluster {other}, but this broker belongs to {own}: {*cause}; {*remedy}":
+    "ZooKeeper 中现在是 Kafka 集群 {other}，而此 Broker 属于 {own}：{*cause}；{*remedy}",
+  "ZooKeeper has older data than this broker has seen: changes of {path} are missing; {*remedy}":
+    "ZooKeeper 的数据比此 Broker 见过的旧：缺少 {path} 的变更；{*remedy}",
+  "it has lost its data, or a different server is running at its address": "它丢失了数据，或者该地址上运行的是另一个实例",
+  "put back ZooKeeper's latest dataDir, and the brokers rejoin automatically. If only an older backup is left, restore it and restart all brokers. Until then they keep serving their partitions, but topics cannot be created or changed":
+    "请放回 ZooKeeper 最新的 dataDir，Broker 会自动重新加入。如果只剩较旧的备份，请恢复该备份并重启所有 Broker。在此之前，现有分区仍可读写，但无法创建或修改主题",
 
   // Brokers
   "see the log of broker {#id} for details": "详见 Broker {#id} 的日志",

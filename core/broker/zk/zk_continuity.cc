@@ -1,0 +1,123 @@
+#include "core/broker/zk/zk_continuity.h"
+
+#include <fmt/format.h>
+
+#include <array>
+#include <memory>
+
+#include "core/kafka/znode/paths.h"
+#include "core/kafka/znode/payloads.h"
+
+namespace kz::broker {
+namespace {
+
+using zk::KeeperCode;
+
+constexpr std::array<std::string_view, 9> kCountedZnodes = {
+    zkpath::kBrokerIds,          zkpath::kControllerEpoch, zkpath::kTopics,
+    zkpath::kDeleteTopics,       zkpath::kConfigChanges,   zkpath::kAclChanges,
+    zkpath::kPrefixedAclChanges, zkpath::kTokenChanges,    zkpath::kProducerIdBlock};
+
+constexpr const char* kContinuityRemedy =
+    "put back ZooKeeper's latest dataDir, and the brokers rejoin automatically. If only an older backup is left, "
+    "restore it and restart all brokers. Until then they keep serving their partitions, but topics cannot be created "
+    "or changed";
+
+// Grows with each write of the znode and each new child. Deleting a child raises cversion and lowers num_children, so
+// the sessions that expire in a restored copy do not count. The sum wraps around, as its terms do.
+uint32_t change_count(const zk::Stat& stat) {
+  return static_cast<uint32_t>(stat.version) + static_cast<uint32_t>(stat.cversion) +
+         static_cast<uint32_t>(stat.num_children);
+}
+
+}  // namespace
+
+Failure wrong_cluster_in_zookeeper(std::string_view found, std::string_view own) {
+  return {.message =
+              found.empty()
+                  ? "ZooKeeper no longer has any data for this Kafka cluster"
+                  : fmt::format("ZooKeeper now contains Kafka cluster {}, but this broker belongs to {}", found, own),
+          .cause = "it has lost its data, or a different server is running at its address",
+          .remedy = kContinuityRemedy};
+}
+
+Failure session_not_granted(std::string_view server) {
+  return {.message = fmt::format("ZooKeeper at {} keeps closing this broker's connections", server),
+          .cause = "it has no quorum, or it has lost data and logs `Refusing session request`",
+          .remedy = fmt::format("if it has lost data, {}", kContinuityRemedy)};
+}
+
+void ZkContinuity::read(Watches watches, std::move_only_function<void(Reading)> done) {
+  const auto found = std::make_shared<Reading>();
+  const auto is_known = [found](KeeperCode code) {
+    found->complete &= code == KeeperCode::kOk || code == KeeperCode::kNoNode || code == KeeperCode::kNoAuth;
+    return code == KeeperCode::kOk || code == KeeperCode::kNoNode;
+  };
+
+  for (const std::string_view path : kCountedZnodes) {
+    // Nothing else tells a broker that another one has claimed producer ids.
+    const bool watch = watches == Watches::kSet && path == zkpath::kProducerIdBlock;
+    client_.exists(std::string(path), client::ZkClient::Watch::by_default(watch),
+                   [found, is_known, path](KeeperCode code, const zk::Stat& stat) {
+                     if (is_known(code)) found->counts[path] = change_count(stat);
+                   });
+  }
+
+  // Responses arrive in order, so this one is the last.
+  client_.get(zkpath::kClusterId, {},
+              [found, is_known, d = std::move(done)](KeeperCode code, const std::optional<std::string>& data,
+                                                     const zk::Stat&) mutable {
+                if (is_known(code)) found->cluster_id = zkdata::decode_cluster_id(data.value_or("")).value_or("");
+                d(std::move(*found));
+              });
+}
+
+void ZkContinuity::refresh() {
+  ++refreshes_in_flight_;
+  refreshed_at_ = client_.last_zxid();
+  read(Watches::kSet, [this](const Reading& found) {
+    --refreshes_in_flight_;
+    if (!found.complete) return;
+    if (cluster_id_.empty()) cluster_id_ = found.cluster_id.value_or("");
+
+    // A lower count is accepted here, because an operator may delete a znode and create it again. A later failover must
+    // not fail for that. If the whole cluster has been deleted, its last counts stay.
+    if (found.cluster_id.value_or(cluster_id_) != cluster_id_) return;
+    for (const auto& [path, count] : found.counts) counts_[path] = count;
+  });
+}
+
+// A refresh that is in flight was sent after the request that has just completed, so it covers that response.
+void ZkContinuity::on_response() {
+  if (refreshes_in_flight_ == 0 && client_.connected() && client_.last_zxid() != refreshed_at_) refresh();
+}
+
+void ZkContinuity::on_watch(std::string_view path) {
+  if (path == zkpath::kProducerIdBlock) refresh();
+}
+
+void ZkContinuity::check(std::move_only_function<void(Fallible<void>)> done) {
+  if (cluster_id_.empty()) return done({});
+
+  // A follower that lags does not have older data. It responds to the reads after it has caught up with the leader.
+  client_.sync("/", [](KeeperCode) {});
+  read(Watches::kNone, [this, d = std::move(done)](const Reading& found) mutable {
+    if (client_.checking_server()) d(compare(found));
+  });
+}
+
+Fallible<void> ZkContinuity::compare(const Reading& found) const {
+  if (!found.complete) return failure("ZooKeeper rejects the reads that identify the cluster; its log has the reason");
+  if (found.cluster_id.value_or(cluster_id_) != cluster_id_)
+    return std::unexpected(wrong_cluster_in_zookeeper(*found.cluster_id, cluster_id_));
+
+  for (const auto& [path, count] : found.counts) {
+    const auto seen = counts_.find(path);
+    if (seen == counts_.end() || static_cast<int32_t>(count - seen->second) >= 0) continue;
+    return failure(fmt::format("ZooKeeper has older data than this broker has seen: changes of {} are missing", path),
+                   kContinuityRemedy);
+  }
+  return {};
+}
+
+}  // namespace kz::broker

@@ -1,0 +1,63 @@
+// ZkContinuity decides whether a ZooKeeper server continues the data that this broker has seen: it has the same cluster
+// id, and it is not older.
+//
+// A zxid cannot show that, because an election or a restore raises it. The broker therefore compares counters of
+// Kafka's own changes. Each new topic, setting, ACL, token, registration, controller and block of producer ids writes
+// to one of a few permanent znodes, or creates a child of one. These counts never decrease in one history, and nothing
+// raises them in a restored copy while the brokers stay out of it.
+//
+// Every broker keeps all counts current, also those that it does not otherwise read. If one broker joined older data
+// that the others reject, it would become their controller.
+// Owned by ZkClientPort. Thread rule: the executor of the ZooKeeper session.
+#pragma once
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/base/failure.h"
+#include "core/client/zk/zk_client.h"
+
+namespace kz::broker {
+
+// The error when ZooKeeper has the cluster `found` instead of `own`. `found` is empty if it has none.
+Failure wrong_cluster_in_zookeeper(std::string_view found, std::string_view own);
+// The error when the server closes each connection before it grants the session, which is all that ZooKeeper does for a
+// client that has seen a higher zxid.
+Failure session_not_granted(std::string_view server);
+
+class ZkContinuity {
+ public:
+  // `client` must outlive the object, and must not complete requests after the object's destruction.
+  explicit ZkContinuity(client::ZkClient& client) : client_(client) {}
+
+  // Reads the counts from a server that has passed the check. This sets watches for the client's default watcher.
+  void refresh();
+  // Call after each response. Refreshes if the broker may just have learned of a change.
+  void on_response();
+  // Call for each event of the default watcher.
+  void on_watch(std::string_view path);
+  // Compares the connected server with what has been seen. `done` is not called if the connection is lost first.
+  void check(std::move_only_function<void(Fallible<void>)> done);
+
+ private:
+  // What one server has. A znode that may not be read has no entry, and proves nothing.
+  struct Reading {
+    bool complete = true;                     // no request has failed for lack of a connection or a session
+    std::optional<std::string> cluster_id{};  // empty if there is none
+    std::map<std::string_view, uint32_t> counts{};
+  };
+  enum class Watches : uint8_t { kNone, kSet };
+  void read(Watches watches, std::move_only_function<void(Reading)> done);
+  Fallible<void> compare(const Reading& found) const;
+
+  client::ZkClient& client_;
+  std::string cluster_id_;  // the first one that was seen
+  std::map<std::string_view, uint32_t> counts_;
+  int refreshes_in_flight_ = 0;
+  Zxid refreshed_at_ = 0;  // the counts include all changes up to this zxid
+};
+
+}  // namespace kz::broker

@@ -1,0 +1,105 @@
+"""A running broker uses only a ZooKeeper that continues the data which it has seen. The simulator covers more kinds of
+data and of changes."""
+
+import shutil
+
+import pytest
+
+import kzlib
+from kzlib.kafka.cluster import SHORT_SESSION, Cluster
+from kzlib.zookeeper.ensemble import Ensemble
+
+
+@pytest.fixture
+def zookeeper(kz, tmp_path):
+    """An ensemble of one server, whose zxid rises with each election."""
+    with Ensemble(kz, tmp_path / "ensemble", {1: "kz"}, extra="standaloneEnabled=false\n") as ensemble:
+        ensemble.start().wait_serving()
+        yield ensemble[1]
+
+
+def start_broker(kz, tmp_path, zookeeper, extra=""):
+    return Cluster(kz, tmp_path, ["kz"], extra=extra, zookeeper=zookeeper.address)
+
+
+def exchange(server, other):
+    """Restarts the server with the data in the directory `other`, which then has the server's previous data."""
+    server.stop()
+    for directory in server.data, server.log_dir:
+        (directory / "version-2").rename(other / "exchanged")
+        (other / directory.name / "version-2").rename(directory / "version-2")
+        (other / "exchanged").rename(other / directory.name / "version-2")
+    server.start().ensemble.wait_serving()
+
+
+def wait_for_line(cluster, text):
+    kzlib.wait_for(f"the broker to log '{text}'", lambda: text in cluster.brokers[0].process.output())
+
+
+def create(cluster, topic):
+    return cluster.tool("topics", "--create", "--if-not-exists", "--topic", topic)
+
+
+@pytest.mark.parametrize("zxid", ["higher", pytest.param("lower", marks=pytest.mark.slow)])
+def test_broker_keeps_its_settings_while_zookeeper_has_an_older_backup(kz, tmp_path, zookeeper, zxid):
+    cluster = start_broker(kz, tmp_path, zookeeper, SHORT_SESSION if zxid == "lower" else "")
+    try:
+        cluster.create_topic("t", 1, 1, "--config", "retention.ms=1000")
+        zookeeper.stop()
+        backup = shutil.copytree(zookeeper.dir, tmp_path / "backup")
+        ((backup if zxid == "higher" else zookeeper.dir) / "zkdata/version-2/acceptedEpoch").write_text("100")
+        zookeeper.start().ensemble.wait_serving()
+        cluster.tool("configs", "--topic", "t", "--alter", "--add-config", "retention.ms=-1", check=0)
+
+        exchange(zookeeper, backup)
+        if zxid == "higher":
+            older = "ZooKeeper has older data than this broker has seen: changes of /config/changes are missing"
+            wait_for_line(cluster, older)
+            rejected = create(cluster, "u")
+            assert rejected.returncode == 1 and older in rejected.stdout + rejected.stderr
+        else:
+            wait_for_line(cluster, "keeps closing this broker's connections")
+        wait_for_line(cluster, "If only an older backup is left, restore it and restart all brokers")
+        assert "retention.ms=-1" in cluster.tool("configs", "--topic", "t", "--describe", check=0).stdout
+
+        exchange(zookeeper, backup)
+        kzlib.wait_for("the broker to rejoin", lambda: create(cluster, "u").returncode == 0)
+    finally:
+        cluster.close()
+
+
+def test_broker_stays_in_its_session_after_an_operator_has_recreated_a_znode(kz, tmp_path, zookeeper):
+    cluster = start_broker(kz, tmp_path, zookeeper)
+    try:
+        cluster.create_topic("t", 1, 1)
+        cluster.tool("topics", "--delete", "--topic", "t", check=0)
+        for verb in "deleteall", "create":
+            kzlib.run(kz, "zk-cli", "-server", zookeeper.address, verb, "/admin/delete_topics", check=0)
+        cluster.create_topic("u", 1, 1)
+
+        zookeeper.stop()
+        zookeeper.start()
+        wait_for_line(cluster, "with the existing session")
+    finally:
+        cluster.close()
+
+
+def test_tools_report_that_zookeeper_has_lost_its_data(kz, tmp_path, zookeeper):
+    cluster = start_broker(kz, tmp_path, zookeeper)
+    try:
+        cluster.create_topic("before", 1, 1)
+        for directory in zookeeper.data, zookeeper.log_dir:
+            (tmp_path / "empty" / directory.name / "version-2").mkdir(parents=True)
+        (tmp_path / "empty/zkdata/version-2/acceptedEpoch").write_text("100")  # so that it accepts the connection
+        exchange(zookeeper, tmp_path / "empty")
+
+        lost = "ZooKeeper no longer has any data for this Kafka cluster"
+        wait_for_line(cluster, lost)
+        for command in ["topics", "--create", "--topic", "after"], ["topics", "--describe"], ["status"]:
+            rejected = cluster.tool(*command, check=1)
+            assert lost in rejected.stdout + rejected.stderr
+        # The broker still serves its cached metadata, and has written nothing.
+        assert "before" in cluster.tool("topics", "--list", check=0).stdout
+        assert kzlib.run(kz, "zk-cli", "-server", zookeeper.address, "ls", "/", check=0).stdout.endswith("[zookeeper]\n")
+    finally:
+        cluster.close()
