@@ -59,6 +59,7 @@ struct ClusterKind {
   bool cut_links = false;
   bool lossy_restarts = false;
   bool host_losses = false;
+  bool replaced_zookeeper = false;
   bool load = false;
   bool decommissions = false;
   bool undirected = false;  // plant only the bug, without the scenario that provokes it
@@ -68,6 +69,7 @@ SeedResult run_cluster(uint64_t seed, const Trace& trace, bool logs, ClusterKind
   using Scenario = kz::sim::ClusterScenario;
   Scenario scenario = kind.transactions ? Scenario::random_with_transactions(seed) : Scenario::from_seed(seed);
   if (kind.host_losses) scenario = Scenario::with_host_losses(seed);
+  if (kind.replaced_zookeeper) scenario = Scenario::with_replaced_zookeeper(seed);
   if (kind.load) scenario = Scenario::under_load(seed);
   if (kind.decommissions) scenario.decommission();
   if (bug != nullptr && !kind.undirected) scenario = Scenario::basic(seed);
@@ -152,6 +154,8 @@ int main(int argc, char** argv) {
       cluster = kind.lossy_restarts = true;
     } else if (arg == "--host-losses") {
       cluster = kind.host_losses = true;
+    } else if (arg == "--replaced-zookeeper") {
+      cluster = kind.replaced_zookeeper = true;
     } else if (arg == "--load") {
       cluster = kind.load = true;
     } else if (arg == "--decommissions") {
@@ -170,7 +174,7 @@ int main(int argc, char** argv) {
       std::fprintf(stderr,
                    "kz_sim: unknown argument '%s' (--seed N, --runs M, --quiet, --zab, --cluster, --transactions, "
                    "--groups, --consumer-groups, --isr-races, --overwrites, --cut-links, --lossy-restarts, --moves, "
-                   "--host-losses, --load, --decommissions, --logs, --plant BUG, --undirected)\n",
+                   "--host-losses, --replaced-zookeeper, --load, --decommissions, --logs, --plant BUG, --undirected)\n",
                    arg.c_str());
       return 2;
     }

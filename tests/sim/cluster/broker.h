@@ -71,6 +71,7 @@ class SimBroker {
   // Returns null if the broker is down or does not host the partition.
   std::shared_ptr<broker::Partition> partition(int32_t number, std::string_view topic = kTopic) const;
   const LogStore& store() const { return broker_->broker()->replicas().store(); }  // requires up()
+  broker::Broker& running() { return *broker_->broker(); }                         // requires serving()
   size_t moved() const { return moved_; }  // completed moves between log directories
   // Returns the batches from the log start offset on, as far as the broker can read them. It must host the partition.
   StoredLog contents(int32_t number);

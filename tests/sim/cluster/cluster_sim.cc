@@ -76,6 +76,8 @@ ClusterSim::ClusterSim(uint64_t seed, ClusterScenario scenario)
   const Party unaffected = kFirstClient + scenario_.clients();  // by network partitions
   if (scenario_.probes) probe_ = std::make_unique<SimProbe>(world_, network_, committed_, zk_, scenario_, unaffected);
   if (scenario_.edits_znodes) editor_ = std::make_unique<SimZnodeEditor>(world_, network_, scenario_, unaffected + 1);
+  if (scenario_.zookeeper_replacements > 0)
+    writer_ = std::make_unique<SimMetadataWriter>(world_, network_, committed_, scenario_, unaffected + 2);
   if (transactors_.empty()) return;
   reader_ = std::make_unique<SimReader>(world_, network_, scenario_, kFirstClient + scenario_.clients() - 1);
 }
@@ -475,6 +477,7 @@ std::optional<std::string> ClusterSim::run() {
   admin_->start();
   if (scenario_.overwrites) world_.after(ms(5000) + scenario_.duration / 3, [this] { producers_[0]->stop(); });
   for (int i = 0; i < scenario_.host_losses && !violated(); ++i) check_host_loss();
+  if (writer_) check_zookeeper_replacements();
   faults_.start(ms(5000));
   if (scenario_.bad_sectors) faults_.spoil_sectors();
   if (scenario_.log_dirs > 1) faults_.move_replicas();

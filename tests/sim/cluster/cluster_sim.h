@@ -19,6 +19,7 @@
 #include "tests/sim/cluster/consumer.h"
 #include "tests/sim/cluster/faults.h"
 #include "tests/sim/cluster/group_member.h"
+#include "tests/sim/cluster/metadata_writer.h"
 #include "tests/sim/cluster/probe.h"
 #include "tests/sim/cluster/producer.h"
 #include "tests/sim/cluster/reader.h"
@@ -66,6 +67,11 @@ class ClusterSim {
   // Checks that the cluster accepts records while one host is silent. The other checks of progress come after
   // healing, and the host's return makes the controller send every state again.
   void check_host_loss();
+  // ZooKeeper with other data; see replaced_zookeeper.cc.
+  void check_zookeeper_replacements();
+  void check_replaced_zookeeper(int round);
+  void await_writer();
+  void await_rejoined_brokers();
   // Ends the faults and waits until the cluster is healthy and idle.
   void recover();
   void continue_without_abandoned();
@@ -116,8 +122,9 @@ class ClusterSim {
   std::vector<std::unique_ptr<SimConsumer>> consumers_;
   std::unique_ptr<SimReader> reader_;  // null without transactional producers
   std::unique_ptr<SimAdmin> admin_;
-  std::unique_ptr<SimProbe> probe_;         // null unless the scenario has it
-  std::unique_ptr<SimZnodeEditor> editor_;  // likewise
+  std::unique_ptr<SimProbe> probe_;            // null unless the scenario has it
+  std::unique_ptr<SimZnodeEditor> editor_;     // likewise
+  std::unique_ptr<SimMetadataWriter> writer_;  // likewise
   ClusterFaults faults_;
 };
 

@@ -184,6 +184,18 @@ ClusterScenario ClusterScenario::under_load(uint64_t seed) {
   return s;
 }
 
+ClusterScenario ClusterScenario::with_replaced_zookeeper(uint64_t seed) {
+  ClusterScenario s;
+  s.zookeepers = seed % 2 == 0 ? 1 : 3;
+  s.zookeeper_replacements = 5;
+  s.producers = 1;
+  s.think = ms(300);
+  s.duration = ms(2000);
+  s.settings["authorizer.class.name"] = "kafka.security.authorizer.AclAuthorizer";
+  s.settings["allow.everyone.if.no.acl.found"] = "true";
+  return s;
+}
+
 std::string ClusterScenario::zookeeper_connect() const {
   std::string ensemble = ip_of(1) + ":2181";
   for (int i = 2; i <= zookeepers; ++i) ensemble += fmt::format(",{}:2181", ip_of(i));

@@ -85,11 +85,12 @@ struct ClusterScenario {
   bool probes = false;           // see probe.h
   bool edits_znodes = false;     // see znode_editor.h
   bool future_timestamps = false;
-  int host_losses = 0;         // before the random faults; the others must serve while the host is away
-  bool decommissions = false;  // the operator also removes the replicas of the abandoned brokers
-  bool setting_races = false;  // a setting of kTopic changes in the middle of the creation of each of its logs
-  Duration round_trip{};       // if set, the producers keep writing after the faults; see progress.cc
-  bool throttles = false;      // the reassignments of that phase
+  int host_losses = 0;             // before the random faults; the others must serve while the host is away
+  int zookeeper_replacements = 0;  // before the random faults; see replaced_zookeeper.cc
+  bool decommissions = false;      // the operator also removes the replicas of the abandoned brokers
+  bool setting_races = false;      // a setting of kTopic changes in the middle of the creation of each of its logs
+  Duration round_trip{};           // if set, the producers keep writing after the faults; see progress.cc
+  bool throttles = false;          // the reassignments of that phase
   int64_t cleaner_bytes_per_second = 0;  // of its reads; 0: no limit
   PlantedBugs bugs;
 
@@ -123,6 +124,8 @@ struct ClusterScenario {
   static ClusterScenario random_with_transactions(uint64_t seed);
   // Three hosts with the timeouts of `kz deploy init`. The only fault is that one host at a time goes silent.
   static ClusterScenario with_host_losses(uint64_t seed);
+  // ZooKeeper returns with no data, older data and foreign data in turn, while the brokers run.
+  static ClusterScenario with_replaced_zookeeper(uint64_t seed);
   // A load that the links, the throttles and the cleaner can carry, and that continues after the faults.
   static ClusterScenario under_load(uint64_t seed);
   std::string zookeeper_connect() const;

@@ -147,6 +147,14 @@ TEST_CASE("every partition accepts records while one of three hosts is silent" *
   }
 }
 
+TEST_CASE("nothing goes backward while ZooKeeper has no data, older data or foreign data" *
+          doctest::test_suite("slow")) {
+  for (uint64_t seed = 1; seed <= seeds(24); ++seed) {
+    const auto violation = ClusterSim(seed, ClusterScenario::with_replaced_zookeeper(seed)).run();
+    CHECK_MESSAGE(!violation, "seed " << seed << ": " << violation.value_or(""));
+  }
+}
+
 TEST_CASE("followers join, and reassignments, moves and compaction end, while producers keep writing" *
           doctest::test_suite("slow")) {
   for (uint64_t seed = 1; seed <= seeds(16); ++seed) {
