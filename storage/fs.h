@@ -49,7 +49,7 @@ class File {
   virtual const std::string& path() const = 0;
 };
 
-// An advisory lock (flock), held until destroyed.
+// An advisory lock of both kinds (flock and fcntl), held until destroyed. An existing lock file need not be writable.
 class FileLock {
  public:
   virtual ~FileLock() = default;

@@ -171,6 +171,26 @@ class PosixFile final : public File {
   RecentWrites recent_writes_;
 };
 
+// Sets an fcntl lock on the whole file. Unlike a classic one, an open file description lock is not released when this
+// process closes another file descriptor of the file. A kernel that lacks them gets the classic kind.
+bool set_fcntl_lock(int fd, short type) {
+  struct flock whole{};
+  whole.l_type = type;
+  return ::fcntl(fd, F_OFD_SETLK, &whole) == 0 || (errno == EINVAL && ::fcntl(fd, F_SETLK, &whole) == 0);
+}
+
+// Java locks with fcntl and kz 0.4.0 with flock, and on a local file system neither kind sees the other. Takes both
+// or neither. Sets errno on failure.
+bool try_both_locks(int fd, short fcntl_type) {
+  if (!set_fcntl_lock(fd, fcntl_type)) return false;
+  if (::flock(fd, LOCK_EX | LOCK_NB) == 0) return true;
+  // On a file system that has only one kind, such as SMB, the obstacle was our own lock, and either one is enough.
+  set_fcntl_lock(fd, F_UNLCK);
+  if (::flock(fd, LOCK_EX | LOCK_NB) != 0) return false;
+  set_fcntl_lock(fd, fcntl_type);
+  return true;
+}
+
 class PosixLock final : public FileLock {
  public:
   explicit PosixLock(Descriptor fd) : fd_(std::move(fd)) {}
@@ -306,13 +326,16 @@ class PosixFs final : public FileSystem {
 
   Result<std::unique_ptr<FileLock>> lock(const std::string& path) override {
     std::call_once(budget_once_, [this] { set_file_descriptor_budget(); });
-    Descriptor fd(retry_open(path, O_RDWR | O_CREAT | O_CLOEXEC));
+    assert_may_block(path);
+    // A start as root leaves a lock file that others can only read. Its shared fcntl lock still excludes Java's.
+    const bool read_only = ::faccessat(AT_FDCWD, path.c_str(), W_OK, AT_EACCESS) != 0 && errno == EACCES;
+    Descriptor fd(retry_open(path, (read_only ? O_RDONLY : O_RDWR | O_CREAT) | O_CLOEXEC));
     if (fd.get() < 0) return fail_errno("open lock file", path);
     // A killed process keeps its locks until the kernel has closed all of its files, possibly thousands. Retry for one
     // second so that an immediate restart succeeds.
-    for (int tries_left = 100; ::flock(fd.get(), LOCK_EX | LOCK_NB) != 0;) {
+    for (int tries_left = 100; !try_both_locks(fd.get(), read_only ? F_RDLCK : F_WRLCK);) {
       if (errno == EINTR) continue;
-      if (errno != EWOULDBLOCK) return fail_errno("flock", path);
+      if (errno != EWOULDBLOCK && errno != EACCES) return fail_errno("lock", path);
       if (--tries_left == 0) return fail(Errc::kLocked, "lock file", EWOULDBLOCK);
       ::usleep(10'000);
     }

@@ -88,7 +88,7 @@ Storage SystemHost::storage_of(const std::string& path) const {
 bool SystemHost::is_locked(const std::string& path) const {
   const FileDescriptor fd(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!fd) return false;
-  // kz locks with flock, and Java with fcntl.
+  // Java locks with fcntl, and kz 0.4.0 only with flock.
   struct flock java_lock{};
   java_lock.l_type = F_WRLCK;
   return (::flock(fd.get(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK) ||

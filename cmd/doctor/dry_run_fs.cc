@@ -225,7 +225,7 @@ class DryRunFs final : public FileSystem {
   }
 
   Result<std::unique_ptr<FileLock>> lock(const std::string& path) override {
-    KZ_RETURN_IF_ERROR(open(path, OpenMode::kCreate));
+    KZ_RETURN_IF_ERROR(open(path, exists(path) ? OpenMode::kRead : OpenMode::kCreate));
     std::lock_guard guard(mutex_);
     const bool first = locked_.insert(key_of(path)).second;
     if (!first || (!ignore_locks_ && is_locked(path))) return fail(Errc::kLocked, "lock file", EWOULDBLOCK);

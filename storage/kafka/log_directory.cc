@@ -44,6 +44,11 @@ Status LogDirectory::open(std::string& reasons) {
   std::string failed_path = path_;
   if (ok) {
     failed_path = path_ + "/" + kLockName;
+    // As in Apache Kafka, a lock file that is not writable shows that the directory is another user's.
+    if (const auto writable = fs_.open(failed_path, OpenMode::kCreate); !writable)
+      ok = std::unexpected(writable.error());
+  }
+  if (ok) {
     auto lock = fs_.lock(failed_path);
     if (lock)
       lock_ = std::move(*lock);

@@ -201,7 +201,7 @@ ZOOKEEPER_FATAL = {
     "corrupt log": corrupt_log,
     "no snapshot": lambda s: [path.unlink() for path in s.data.glob("version-2/snapshot.*")],
     "unreadable log": mode("data/version-2/log.*", 0),
-    "read-only lock": mode("data/.kz-lock", 0o444),
+    "unreadable lock": mode("data/.kz-lock", 0),
 }
 STANDALONE_FATAL = {
     "admin port in use": setting(

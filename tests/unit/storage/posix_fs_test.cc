@@ -1,5 +1,7 @@
 // The FileSystem contract, the same checks on the real file system and on SimDisk.
 #include <doctest/doctest.h>
+#include <fcntl.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -8,6 +10,7 @@
 #include <string>
 #include <thread>
 
+#include "core/base/file_descriptor.h"
 #include "storage/fs.h"
 #include "tests/sim/lib/sim_disk.h"
 #include "tests/unit/temp_dir.h"
@@ -133,6 +136,29 @@ TEST_CASE("file system contract: simulated") {
   sim::SimDisk disk(1, 1 << 30);
   REQUIRE(disk.create_directories("/data").has_value());
   contract(disk, "/data");
+}
+
+TEST_CASE("posix: a lock excludes, and is excluded by, both Java's kind and that of kz 0.4.0") {
+  TempDir dir;
+  const std::string path = dir.path + "/.lock";
+  for (const bool java : {true, false}) {
+    CAPTURE(java);
+    const FileDescriptor other(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+    const auto other_locks = [&] {
+      struct flock whole{};
+      whole.l_type = F_WRLCK;
+      return (java ? ::fcntl(other.get(), F_SETLK, &whole) : ::flock(other.get(), LOCK_EX | LOCK_NB)) == 0;
+    };
+    auto held = posix_fs().lock(path);
+    REQUIRE(held.has_value());
+    REQUIRE(posix_fs().read_file(path).has_value());  // closing it would release a classic fcntl lock
+    CHECK_FALSE(other_locks());
+    held->reset();
+    REQUIRE(other_locks());
+    held = posix_fs().lock(path);
+    REQUIRE_FALSE(held.has_value());
+    CHECK(held.error().code == Errc::kLocked);
+  }
 }
 
 TEST_CASE("posix: lock waits briefly for an owner that is about to exit") {
