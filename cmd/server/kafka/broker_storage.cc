@@ -220,7 +220,10 @@ BrokerStorage::~BrokerStorage() = default;
 LogStore& BrokerStorage::logs() { return impl_->logs_; }
 void BrokerStorage::limit_producers(size_t bytes) { impl_->logs_.limit_producers(bytes); }
 std::vector<const storage::DiskPool*> BrokerStorage::pools() const { return impl_->logs_.pools(); }
-std::string BrokerStorage::session_file() const { return impl_->config_.data_dirs.front() + "/" + kSessionFile; }
+// Empty if the first log directory is offline, because this broker may not hold its lock.
+std::string BrokerStorage::session_file() const {
+  return impl_->logs_.directories().front().offline ? "" : impl_->config_.data_dirs.front() + "/" + kSessionFile;
+}
 std::string BrokerStorage::lock_identity() const { return impl_->logs_.lock_identity(); }
 const broker::EventTimer& BrokerStorage::flushes() const { return impl_->flushes_; }
 

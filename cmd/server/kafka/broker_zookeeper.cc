@@ -71,6 +71,7 @@ Task<Fallible<void>> BrokerZooKeeper::take_over() {
 }
 
 void BrokerZooKeeper::claim_session_file() {
+  if (session_file_.empty()) return;
   control_.run_sync([this] {
     owns_session_file_ = true;
     save_session();

@@ -234,6 +234,21 @@ def test_port_in_use(dev, tmp_path):
     assert len(p.stderr.splitlines()) == 1 and str(dev.port) in p.stderr, p.stderr
 
 
+def test_nothing_is_written_to_a_directory_that_is_not_locked(dev, tmp_path):
+    unmounted, mounted = tmp_path / "unmounted", tmp_path / "mounted"
+    unmounted.mkdir()
+    mounted.mkdir()
+    (mounted / "owner").touch()
+    argv = [dev.kz, "kafka-server-start", broker_file(dev, tmp_path, kzlib.free_port())]
+    argv += ["--override", f"log.dirs={unmounted},{mounted}"]
+    broker = kzlib.Process(argv, tmp_path / "log", env={"KZ_LOG_DIR_OWNER_FILE": "owner"})
+    try:
+        kzlib.wait_for("the broker", lambda: "started (kafka.server.KafkaServer)" in broker.output())
+        assert not list(unmounted.iterdir())
+    finally:
+        broker.stop()
+
+
 def test_started_twice_on_one_directory(dev, tmp_path):
     first = kzlib.Process(
         [dev.kz, "kafka-server-start", broker_file(dev, tmp_path, kzlib.free_port())], tmp_path / "log"
