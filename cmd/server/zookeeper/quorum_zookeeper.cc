@@ -141,17 +141,19 @@ std::expected<void, StartFailure> QuorumZooKeeperServer::open() {
   if (!sasl) return std::unexpected(StartFailure{sasl.error(), kExitBadConfig});
   if (const auto loaded = clients_.load_kerberos(); !loaded)
     return std::unexpected(StartFailure{loaded.error(), kExitBadConfig});
+  KZ_RETURN_IF_ERROR(db_.lock());
+  KZ_RETURN_IF_ERROR(clients_.open(backup_server()));
+  election_port_ = std::make_unique<net::QuorumCnx>(
+      context_.reactor, election_port_options(config, context_.options.server_id, *tls, *sasl), config.quorum, *this);
+  KZ_RETURN_IF_ERROR(listen_for_votes());
+
+  // Connections wait in the listen backlogs until this function has returned.
   KZ_TRY(const auto durable, storage_.recover());
   // Send the proposals before the reactor blocks on the local disk.
   db_.commit().before_write([this] { flush_all(); });
   KZ_TRY(auto last_seen, read_last_seen_config());
-
-  KZ_RETURN_IF_ERROR(clients_.open(backup_server()));
   quorum_port_ = std::make_unique<QuorumPort>(context_, db_, storage_, driver_, monitor_,
                                               quorum_port_options(config, *tls, *sasl), [this] { schedule_flush(); });
-  election_port_ = std::make_unique<net::QuorumCnx>(
-      context_.reactor, election_port_options(config, context_.options.server_id, *tls, *sasl), config.quorum, *this);
-  KZ_RETURN_IF_ERROR(listen_for_votes());
   if (context_.options.dry_run) {
     shut_down();
     return {};

@@ -4,10 +4,18 @@
 
 namespace kz::server {
 
-std::expected<ZkDatabase::Recovery, StartFailure> ZkDatabase::recover() {
+std::expected<void, StartFailure> ZkDatabase::lock() {
+  if (data_dir_) return {};
   auto dir = storage::zk::DataDir::open(context_.fs, data_dir_options(context_.config));
   if (!dir) return std::unexpected(StartFailure{dir.error().message, dir.error().directory ? kExitDataDir : 1});
   data_dir_ = std::move(*dir);
+  snapshots_ = std::make_unique<Snapshots>(context_.reactor, *data_dir_, context_.config, context_.rng,
+                                           context_.monitoring.metrics());
+  return {};
+}
+
+std::expected<ZkDatabase::Recovery, StartFailure> ZkDatabase::recover() {
+  KZ_RETURN_IF_ERROR(lock());
   state_ = std::make_unique<zk::Database>(tree_options(context_.config));
   const auto recovery = data_dir_->recover(*state_);
   if (!recovery) {
@@ -18,8 +26,6 @@ std::expected<ZkDatabase::Recovery, StartFailure> ZkDatabase::recover() {
 }
 
 void ZkDatabase::open_log(const Recovery& recovery, std::function<void(Zxid)> on_durable) {
-  snapshots_ = std::make_unique<Snapshots>(context_.reactor, *data_dir_, context_.config, context_.rng,
-                                           context_.monitoring.metrics());
   snapshots_->recovered(recovery, *state_);
   commit_ =
       std::make_unique<GroupCommit>(context_.reactor, *data_dir_, context_.config, context_.monitoring.metrics(),

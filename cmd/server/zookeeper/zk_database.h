@@ -10,7 +10,10 @@ class ZkDatabase {
   using Recovery = storage::zk::DataDir::Recovery;
   explicit ZkDatabase(ServerContext& context) : context_(context) {}
 
-  // Locks the data directory and loads the state from it.
+  // Locks the data directory, unless it is locked already, and changes no data. data_dir() and snapshots() then exist.
+  std::expected<void, StartFailure> lock();
+  // Calls lock(), loads the state and repairs the files. Apache's server takes no lock, and only its ports show that it
+  // is running. So a server must have bound its ports before it calls this.
   std::expected<Recovery, StartFailure> recover();
   // Call after recover() and before append(). `on_durable` gets the highest zxid of each synced batch.
   void open_log(const Recovery& recovery, std::function<void(Zxid)> on_durable);

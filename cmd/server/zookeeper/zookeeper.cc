@@ -21,6 +21,8 @@ class StandaloneServer final : public ZooKeeperServer::Impl {
 
   std::expected<void, StartFailure> open() override {
     KZ_RETURN_IF_ERROR(clients_.load_kerberos());
+    KZ_RETURN_IF_ERROR(db_.lock());
+    KZ_RETURN_IF_ERROR(clients_.open(backup_server()));
     KZ_TRY(const auto recovery, db_.recover());
     context_.logger.info("Snapshot loaded, {} transactions replayed, last zxid 0x{:x}, {} znodes", recovery.txns,
                          recovery.last_zxid, db_.state().tree.node_count());
@@ -36,7 +38,6 @@ class StandaloneServer final : public ZooKeeperServer::Impl {
       });
     }
     context_.monitoring.environment().initial_config = context_.config.source_text;
-    KZ_RETURN_IF_ERROR(clients_.open(backup_server()));
     context_.options.dry_run ? shut_down() : db_.snapshots().start_purging();
     return {};
   }

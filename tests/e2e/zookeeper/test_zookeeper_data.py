@@ -5,6 +5,7 @@ import random
 import re
 import shutil
 import signal
+import socket
 
 import pytest
 
@@ -138,6 +139,24 @@ def test_torn_write_loses_only_the_last_transaction(kz, tmp_path):
         assert sorted(n for n in contents(server.address) if n.startswith("/n")) == [f"/n{i:02}" for i in range(19)]
         assert "ends in an interrupted write: truncating at byte" in server.process.output()
         server.kill()
+
+
+@pytest.mark.parametrize("taken", ["client port", "client port in an ensemble", "election port"])
+def test_server_without_its_port_changes_no_data(kz, tmp_path, taken):
+    """Apache's server takes no lock, so only its ports show that it is running and writing these files."""
+    election_port = kzlib.free_port()
+    members = (
+        f"standaloneEnabled=false\ninitLimit=5\nsyncLimit=5\nserver.1=127.0.0.1:{kzlib.free_port()}:{election_port}\n"
+    )
+    server = zklib.ZkServer(kz, tmp_path, "" if taken == "client port" else members)
+    server.version_2.mkdir(parents=True)
+    (server.data / "myid").write_text("1")
+    (server.version_2 / "log.1").write_bytes(b"ZKLG")
+    with socket.create_server(("127.0.0.1", election_port if taken == "election port" else server.port)):
+        process = server.launch().process
+        assert process.wait_for_exit() != 0
+    assert "Cannot listen on" in process.output()
+    assert {path.name: path.read_bytes() for path in server.version_2.iterdir()} == {"log.1": b"ZKLG"}
 
 
 def test_empty_and_short_last_logs(kz, tmp_path):
