@@ -43,9 +43,13 @@ std::string user_name(uid_t uid) {
 void count_unwritable(const std::string& path, const struct stat& owner, int depth, DirectoryFacts& out) {
   struct stat info{};
   if (::stat(path.c_str(), &info) != 0) return;
-  const bool writable = out.user_known ? ::access(path.c_str(), R_OK | W_OK) == 0 || errno == ENOENT
-                                       : info.st_uid == owner.st_uid || (info.st_mode & S_IWOTH) != 0 ||
-                                             (info.st_gid == owner.st_gid && (info.st_mode & S_IWGRP) != 0);
+  // ZooKeeper only needs to read the files that it finds.
+  const bool only_read =
+      S_ISREG(info.st_mode) && (path.ends_with("/.kz-lock") || storage::parent_directory(path).ends_with("/version-2"));
+  const mode_t for_others = only_read ? S_IROTH : S_IWOTH, for_group = only_read ? S_IRGRP : S_IWGRP;
+  const bool writable = out.user_known ? ::access(path.c_str(), only_read ? R_OK : R_OK | W_OK) == 0 || errno == ENOENT
+                                       : info.st_uid == owner.st_uid || (info.st_mode & for_others) != 0 ||
+                                             (info.st_gid == owner.st_gid && (info.st_mode & for_group) != 0);
   if (!writable && out.unwritable++ == 0) {
     out.first_unwritable = path;
     out.first_unwritable_owner = user_name(info.st_uid);

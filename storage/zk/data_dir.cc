@@ -31,7 +31,7 @@ bool begins_epoch(Zxid zxid) { return (zxid & 0xffffffff) == 0; }
 // pages clean, so they must be rewritten to reach the disk. Nothing in the file shows that its last sync succeeded.
 // `end` is the position after the last transaction.
 Status make_durable(FileSystem& fs, const std::string& path, int64_t end) {
-  KZ_TRY(auto file, fs.open(path, OpenMode::kReadWrite));
+  KZ_TRY(auto file, open_log_for_repair(fs, path));
   std::vector<std::byte> buffer(kRewriteBytes);
   for (int64_t at = 0; at < end; at += std::ssize(buffer)) {
     const auto piece = std::span(buffer).first(std::min(buffer.size(), static_cast<size_t>(end - at)));

@@ -134,9 +134,21 @@ Status TxnLog::close() {
   return {};
 }
 
+Result<std::unique_ptr<File>> open_log_for_repair(FileSystem& fs, const std::string& path) {
+  auto file = fs.open(path, OpenMode::kReadWrite);
+  if (file || file.error().code != Errc::kPermission) return file;
+  const std::string copy = saved_tail_name(fs, path, ".tmp");
+  Status replaced = fs.copy_file(path, copy);
+  if (replaced) replaced = fs.rename(copy, path);
+  if (!replaced) (void)fs.remove(copy);
+  KZ_RETURN_IF_ERROR(replaced);
+  KZ_RETURN_IF_ERROR(fs.sync_directory(parent_directory(path)));
+  return fs.open(path, OpenMode::kReadWrite);
+}
+
 Result<std::optional<std::string>> truncate_log_file(FileSystem& fs, const std::string& path, int64_t position,
                                                      Keep keep) {
-  KZ_TRY(auto file, fs.open(path, OpenMode::kReadWrite));
+  KZ_TRY(auto file, open_log_for_repair(fs, path));
   std::optional<std::string> kept = saved_tail_name(fs, path, "." + std::to_string(position));
   const auto copied = copy_tail(fs, *file, position, *kept);
   if (!copied) {

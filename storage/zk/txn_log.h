@@ -63,6 +63,9 @@ class TxnLog {
   Buffer buffer_;
 };
 
+// Opens an existing log for writing. One that is only readable, as after a start as root, is replaced by a copy first.
+Result<std::unique_ptr<File>> open_log_for_repair(FileSystem& fs, const std::string& path);
+
 // Bytes truncated from a log are saved in the same directory as cut.<log name>[.<position>]. Servers never read these
 // files. purge() removes them together with logs of the same age.
 inline constexpr std::string_view kSavedTailPrefix = "cut.";

@@ -189,6 +189,8 @@ ZOOKEEPER_HARMLESS = {
     "nothing": lambda s: None,
     "unknown key": setting(noSuchKey=1),
     "purge": setting(autopurge_purgeInterval=1),
+    "read-only lock": mode("data/.kz-lock", 0o444),
+    "read-only log": mode("data/version-2/log.*", 0o444),
 }
 ZOOKEEPER_FATAL = {
     "comment": setting(tickTime="2000 # ms"),
