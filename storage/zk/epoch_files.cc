@@ -1,5 +1,8 @@
 #include "storage/zk/epoch_files.h"
 
+#include <cerrno>
+
+#include "core/base/log.h"
 #include "core/text/number.h"
 
 namespace kz::storage::zk {
@@ -16,6 +19,14 @@ Result<std::optional<int64_t>> read_epoch(FileSystem& fs, const std::string& dir
 }
 
 Status write_epoch(FileSystem& fs, const std::string& dir, const char* name, int64_t epoch) {
+  if (const auto found = read_epoch(fs, dir, name).value_or(std::nullopt); found && *found > epoch) {
+    log::Logger("QuorumPeer")
+        .error(
+            "{}/{} contains the epoch {}, which this server has not loaded, and is not lowered to {}. If its disk was "
+            "mounted after the server started, start the server again",
+            dir, name, *found, epoch);
+    return fail(Errc::kExists, name, EEXIST);
+  }
   return fs.write_atomically(dir + "/" + name, std::to_string(epoch));
 }
 

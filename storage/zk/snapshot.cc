@@ -155,6 +155,7 @@ Status SnapshotFile::write_end() {
 
 Status SnapshotFile::publish(Zxid zxid) {
   path_ = dir_ + "/" + snapshot_name(zxid, compression_);
+  // A snapshot that already has this zxid is of the same state, or is one that recovery has found to be invalid.
   KZ_RETURN_IF_ERROR(fs_.rename(temporary_path_, path_));
   file_.reset();
   return fs_.sync_directory(dir_);

@@ -1,5 +1,6 @@
 #include "storage/zk/txn_log.h"
 
+#include <cerrno>
 #include <vector>
 
 #include "core/base/check.h"
@@ -44,6 +45,22 @@ Result<bool> copy_tail(FileSystem& fs, File& from, int64_t position, const std::
   if (!copy) return false;
   KZ_RETURN_IF_ERROR(copy->sync());
   return true;
+}
+
+// A crash can leave a log without a transaction, whose name is then used again. Removes such a file, so that its bytes
+// cannot appear after the new entries. Recovery has replayed every other log, so one with this name is not ours.
+Status remove_if_unused(FileSystem& fs, const std::string& path) {
+  KZ_TRY(auto reader, LogFileReader::open(fs, path));
+  KZ_TRY(const auto first, reader.next());
+  KZ_TRY(const auto trailing, reader.trailing_data());
+  const bool incomplete = first.kind == LogEntry::Kind::kEnd || first.kind == LogEntry::Kind::kTorn;
+  if (incomplete && trailing == LogFileReader::TrailingData::kNothing) return fs.remove(path);
+  log::Logger("FileTxnLog")
+      .error(
+          "{} contains transactions that this server has not loaded, and is left as it is. If its disk was mounted "
+          "after the server started, start the server again. If another server uses this directory, give each its own",
+          path);
+  return fail(Errc::kExists, "transaction log", EEXIST);
 }
 
 }  // namespace
@@ -96,9 +113,7 @@ Status TxnLog::append_to_file(Zxid first) {
 Status TxnLog::open_file(Zxid first) {
   KZ_ASSERT_MSG(!file_ && !dirty_, "the previous file is synced and closed");
   const std::string path = dir_ + "/" + log_name(first);
-  // An existing file with this name contains no acknowledged transaction. Replace it instead of overwriting it, so that
-  // its old bytes cannot appear after the new entries.
-  if (fs_.exists(path)) KZ_RETURN_IF_ERROR(fs_.remove(path));
+  if (fs_.exists(path)) KZ_RETURN_IF_ERROR(remove_if_unused(fs_, path));
   KZ_TRY(file_, fs_.open(path, OpenMode::kCreateNew));
   new_name_ = true;
   buffer_.i32(kz::zk::kTxnLogMagic);

@@ -33,7 +33,7 @@ class TxnLog {
  public:
   TxnLog(FileSystem& fs, std::string dir, TxnLogOptions options) : fs_(fs), dir_(std::move(dir)), options_(options) {}
 
-  // Writes a batch with ascending zxids. It is durable after sync().
+  // Writes a batch with ascending zxids. It is durable after sync(). Fails with kExists instead of replacing a log.
   Status append(std::span<const LogRecord> batch);
   // Makes all appended records durable.
   Status sync();

@@ -226,3 +226,11 @@ TEST_CASE("epoch files are written atomically and durably") {
   disk.put(kZkSnapshotDir + "/acceptedEpoch", "");
   CHECK(read_epoch(disk, kZkSnapshotDir, kAcceptedEpoch).error().code == Errc::kMalformed);
 }
+
+TEST_CASE("an epoch file is never lowered") {
+  SimDisk disk(1);
+  disk.put(kZkSnapshotDir + "/currentEpoch", "7");
+  CHECK_FALSE(write_epoch(disk, kZkSnapshotDir, kCurrentEpoch, 6).has_value());
+  CHECK(disk.contents(kZkSnapshotDir + "/currentEpoch") == "7");
+  CHECK(write_epoch(disk, kZkSnapshotDir, kCurrentEpoch, 7).has_value());
+}

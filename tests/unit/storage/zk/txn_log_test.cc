@@ -404,3 +404,26 @@ TEST_CASE("txn log: an append without a free file descriptor writes nothing and 
   CHECK(log.sync().has_value());
   CHECK(read(disk).zxids == std::vector<Zxid>{1});
 }
+
+TEST_CASE("txn log: a new file replaces only one without transactions") {
+  SimDisk disk(1);
+  prepare_log(disk);
+  const std::string path = kZkTxnLogDir + "/log.1";
+  write_log(disk, 1, 3);
+  const std::string whole = disk.contents(path);
+  std::string first_lost = whole;
+  first_lost.replace(kLogHeaderSize, 12, 12, '\0');
+  for (const std::string& found : {whole, first_lost}) {
+    disk.put(path, found);
+    const auto r = record(1);
+    const Status appended = TxnLog(disk, kZkTxnLogDir, {}).append({&r, 1});
+    REQUIRE_FALSE(appended.has_value());
+    CHECK(appended.error().code == Errc::kExists);
+    CHECK(disk.contents(path) == found);
+  }
+  for (const size_t size : {0, 6, 16, 30}) {
+    disk.put(path, whole.substr(0, size));
+    write_log(disk, 1, 2);
+    CHECK(read(disk).zxids == range(1, 2));
+  }
+}
