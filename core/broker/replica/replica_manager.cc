@@ -232,7 +232,9 @@ void ReplicaManager::log_topic_id_mismatch(const PartitionLog& kept, const Leade
 // Opens or creates the log of a partition. A log without a topic id gets the requested one.
 KafkaResult<std::shared_ptr<PartitionLog>> ReplicaManager::open_log(const LeaderAndIsrPartition& requested) {
   const TopicPartition& tp = requested.tp;
-  if (const auto found = store_.find(tp); found && is_other_topic(found->topic_id(), requested.topic_id)) {
+  const auto found = store_.find(tp);
+  if (found && found->offline()) return std::unexpected(ErrorCode::kKafkaStorageError);
+  if (found && is_other_topic(found->topic_id(), requested.topic_id)) {
     log_topic_id_mismatch(*found, requested);
     return std::unexpected(ErrorCode::kKafkaStorageError);  // the only error after which a controller elects another
   }

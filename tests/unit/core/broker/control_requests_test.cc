@@ -76,6 +76,19 @@ TEST_CASE("while a directory is offline, an added replica gets an empty log only
   }
 }
 
+TEST_CASE("a follower whose log was loaded before its directory failed is reported as offline") {
+  Node n;
+  REQUIRE(n.data.store.get_or_create({"w", 0}, {}, {5, 6}, true));
+  n.data.store.log("w", 0).is_offline = true;
+  auto request = lead("w", 0, 3);
+  auto& state = request.topic_states[0].partition_states[0];
+  state.leader = 9;
+  state.isr = {9};
+  state.replicas = {9, kSelf};
+  const auto response = n.call<kafka::LeaderAndIsrResponse>(request);
+  CHECK(response.topics.at(0).partition_errors.at(0).error_code == ErrorCode::kKafkaStorageError);
+}
+
 TEST_CASE("control requests with a stale controller epoch are rejected") {
   Node n;
   CHECK(n.call<kafka::UpdateMetadataResponse>(metadata("seen", kSelf)).error_code == ErrorCode::kNone);
