@@ -14,7 +14,6 @@ using kafka::RecordView;
 
 namespace {
 constexpr size_t kFirstBody = 64 * 1024;
-constexpr size_t kLegacyBatch = 16 * 1024;  // messages of magic 0 and 1 are packed up to this size
 }  // namespace
 
 Result<Bytes> BodyReader::read(const BatchView& batch) {
@@ -93,11 +92,12 @@ struct BatchCleaner::Kept {
 
 Status BatchCleaner::clean(Bytes batch, Buffer& out) {
   if (kafka::magic_at(batch) < 2) return clean_legacy(batch, out);
-  KZ_RETURN_IF_ERROR(finish(out));
-  return clean_current(BatchView(batch), out);
+  const BatchView view(batch);
+  return clean_current(view, batch.first(static_cast<size_t>(view.size())), out);
 }
 
-Status BatchCleaner::clean_current(const BatchView& batch, Buffer& out) {
+// `original` is written if the batch needs no change.
+Status BatchCleaner::clean_current(const BatchView& batch, Bytes original, Buffer& out) {
   const bool control = batch.control();
   const bool discardable = control ? transactions_.on_marker(batch) : transactions_.on_data(batch);
   records_read_ += batch.count();
@@ -139,7 +139,7 @@ Status BatchCleaner::clean_current(const BatchView& batch, Buffer& out) {
   }
   records_kept_ += kept.count;
   if (kept.count > 0 && kept.count == batch.count() && !kept.new_horizon) {
-    out.raw(batch.bytes().first(static_cast<size_t>(batch.size())));
+    out.raw(original);
     return {};
   }
   // If no batch follows, a follower learns the log end offset only from this one (KAFKA-17076).
@@ -199,40 +199,34 @@ Status BatchCleaner::rewrite(const BatchView& batch, const Kept& kept, Buffer& o
   return {};
 }
 
+// Messages are never merged, because a follower's log may end between any two of them.
 Status BatchCleaner::clean_legacy(Bytes message, Buffer& out) {
   KZ_TRY(const auto outer, kafka::parse_legacy(message));
-  const bool own_batch = outer.codec != Codec::kNone || outer.append_time;
-  if (legacy_ && (own_batch || legacy_->uncompressed_size() > kLegacyBatch)) KZ_RETURN_IF_ERROR(finish(out));
+  std::optional<kafka::BatchBuilder> converted;
+  Offset last = -1;
   Status in_order;
   const auto each = [&](const kafka::LegacyRecord& r) {
-    if (!legacy_) {
-      legacy_.emplace(kafka::BatchOptions{.codec = outer.codec, .base_offset = r.offset});
-      if (r.append_time) legacy_->options().log_append_time_ms = r.timestamp;
-      legacy_last_ = -1;
+    if (!converted) {
+      converted.emplace(kafka::BatchOptions{.codec = outer.codec, .base_offset = r.offset});
+      if (r.append_time) converted->options().log_append_time_ms = r.timestamp;
     }
     // The CRC does not cover the offset, so it can have any value.
-    const Offset base = legacy_->options().base_offset;
-    if (r.offset <= legacy_last_ || r.offset - base > INT32_MAX) {
+    const Offset base = converted->options().base_offset;
+    if (r.offset <= last || r.offset - base > INT32_MAX) {
       in_order = fail(Errc::kMalformed, "offsets of messages", r.offset);
       return false;
     }
-    legacy_last_ = r.offset;
+    last = r.offset;
     const auto field = [](bool present, Bytes bytes) { return present ? std::optional(bytes) : std::nullopt; };
-    legacy_->append_at(static_cast<int32_t>(r.offset - base), r.timestamp, field(r.has_key, r.key),
-                       field(r.has_value, r.value));
+    converted->append_at(static_cast<int32_t>(r.offset - base), r.timestamp, field(r.has_key, r.key),
+                         field(r.has_value, r.value));
     return true;
   };
   KZ_RETURN_IF_ERROR(kafka::for_each_legacy_record(message, bodies_.decompressor(), bodies_.bytes_max(), each));
   KZ_RETURN_IF_ERROR(in_order);
-  return own_batch ? finish(out) : Status{};
-}
-
-Status BatchCleaner::finish(Buffer& out) {
-  if (!legacy_) return {};
-  const auto batch = legacy_->build();
-  legacy_.reset();
-  if (!batch) return std::unexpected(batch.error());
-  return clean_current(BatchView(batch->bytes()), out);
+  if (!converted) return {};
+  KZ_TRY(const auto batch, converted->build());
+  return clean_current(BatchView(batch.bytes()), message, out);
 }
 
 }  // namespace kz::log_state

@@ -82,10 +82,9 @@ class BatchCleaner {
   // Sets the log's active producers. The last batch of each is retained, even if it becomes empty, because the
   // producer's next batch is validated against it.
   void set_producers(LastRecords producers) { producers_ = std::move(producers); }
-  // Appends the retained part of `batch` to `out` in v2 format. Messages of magic 0 and 1 are up-converted, and are
-  // buffered until a v2 batch arrives or finish() is called.
+  // Appends the retained part of `batch` to `out`. A message of magic 0 or 1 is copied if it is retained whole. It
+  // becomes a v2 batch if it loses some of its records, or has a tombstone, which needs a delete horizon.
   Status clean(Bytes batch, Buffer& out);
-  Status finish(Buffer& out);
   std::vector<AbortedEntry> take_aborted() { return transactions_.take_retained(); }
   int64_t records_read() const { return records_read_; }
   int64_t records_kept() const { return records_kept_; }
@@ -102,7 +101,7 @@ class BatchCleaner {
   };
   bool last_of_producer(const kafka::BatchView& batch) const;
   bool keeps(const kafka::BatchView& batch, const Record& record) const;
-  Status clean_current(const kafka::BatchView& batch, Buffer& out);
+  Status clean_current(const kafka::BatchView& batch, Bytes original, Buffer& out);
   Status clean_legacy(Bytes message, Buffer& out);
   Status rewrite(const kafka::BatchView& batch, const Kept& kept, Buffer& out);
 
@@ -113,8 +112,6 @@ class BatchCleaner {
   std::vector<Record> batch_;
   std::vector<Bytes> runs_;  // retained records; adjacent ones are merged
   Buffer records_;           // input for recompression
-  std::optional<kafka::BatchBuilder> legacy_;
-  Offset legacy_last_ = -1;
   int64_t records_read_ = 0;
   int64_t records_kept_ = 0;
 };

@@ -161,7 +161,6 @@ Status CleaningPass::clean_into(Segment& cleaned, std::span<const std::shared_pt
   };
   for (const auto& source : sources) {
     KZ_RETURN_IF_ERROR(for_each_batch(*source, 0, clean));
-    KZ_RETURN_IF_ERROR(batches_->finish(out));
     totals_.bytes_read += source->size();
   }
 

@@ -56,10 +56,9 @@ void clean(const Slice& bytes, bool expired) {
   BatchIterator batches(bytes);
   while (const auto batch = batches.next())
     if (magic_at(*batch) < 0 || magic_at(*batch) > 2 || !cleaner.clean(*batch, out)) return;
-  if (!cleaner.finish(out)) return;
   BatchIterator cleaned(out.bytes());
   while (const auto batch = cleaned.next())
-    if (magic_at(*batch) != 2 || !BatchView(*batch).crc_ok()) std::abort();
+    if (magic_at(*batch) == 2 && !BatchView(*batch).crc_ok()) std::abort();
   if (cleaned.remaining() != 0) std::abort();
 }
 

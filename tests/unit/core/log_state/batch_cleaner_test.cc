@@ -63,12 +63,11 @@ struct Cleaning {
     cleaner.set_producers(producers);
     Buffer out;
     for (const Slice& batch : batches) REQUIRE(cleaner.clean(batch, out));
-    REQUIRE(cleaner.finish(out));
     kept_aborted = cleaner.take_aborted();
     std::vector<Slice> left;
     kafka::BatchIterator it(out.bytes());
     while (const auto batch = it.next()) {
-      REQUIRE(BatchView(*batch).crc_ok());
+      REQUIRE((kafka::magic_at(*batch) == 2 ? BatchView(*batch).crc_ok() : kafka::legacy_crc_ok(*batch)));
       left.push_back(Slice::copy_of(*batch));
     }
     REQUIRE(it.remaining() == 0);
@@ -77,7 +76,10 @@ struct Cleaning {
 };
 
 // Formats a batch as "0-2: a=1@-500 c@-498": its offset range, then its records with timestamps relative to kNow.
+// A legacy message is "5 (magic 1)".
 std::string show(const Slice& bytes) {
+  if (const int magic = kafka::magic_at(bytes.bytes()); magic < 2)
+    return std::to_string(kafka::parse_legacy(bytes.bytes())->offset) + " (magic " + std::to_string(magic) + ")";
   const BatchView batch(bytes.bytes());
   kafka::Decompressor decompressor;
   const auto body = kafka::uncompressed_body(bytes, decompressor, 1 << 20);
@@ -240,7 +242,7 @@ TEST_CASE("an active producer's last aborted batch is retained empty with its ma
   CHECK(clean.kept_aborted.size() == 1);
 }
 
-TEST_CASE("legacy messages are converted to v2 batches") {
+TEST_CASE("legacy messages are never merged, and only a tombstone becomes a v2 batch") {
   const auto message = [](Offset offset, std::string_view key, std::optional<std::string_view> value, int8_t magic) {
     Buffer out;
     kafka::write_legacy(out, magic, offset, kNow, false, as_bytes(key),
@@ -250,9 +252,9 @@ TEST_CASE("legacy messages are converted to v2 batches") {
   Cleaning clean;
   auto left = clean({message(0, "a", "1", 0), message(1, "b", "1", 1), message(5, "c", {}, 1), message(6, "a", "2", 1),
                      records({.base_offset = 7}, "b=2")});
-  CHECK(show(left) == Lines{"0-6: c@0 a=2@0", "7-7: b=2@-500"});
+  CHECK(show(left) == Lines{"5-5: c@0", "6 (magic 1)", "7-7: b=2@-500"});
   clean.now_ms = kNow + kRetention;
-  CHECK(show(clean(left)) == Lines{"0-6: a=2@0", "7-7: b=2@-500"});
+  CHECK(show(clean(left)) == Lines{"6 (magic 1)", "7-7: b=2@-500"});
 }
 
 TEST_CASE("a legacy message with a corrupt offset is an error") {
