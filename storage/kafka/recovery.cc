@@ -299,7 +299,7 @@ class LogLoader {
           out_.epochs.assign(batch.info.leader_epoch, batch.info.base_offset);
         return Status{};
       };
-      KZ_RETURN_IF_ERROR(for_each_valid_batch(segment->file(), base, 0, assign));
+      KZ_RETURN_IF_ERROR(for_each_valid_batch(*segment, 0, assign));
     }
     return {};
   }
@@ -411,7 +411,7 @@ class LogLoader {
       }
       return Status{};
     };
-    if (!for_each_valid_batch(segment.file(), segment.base(), 0, visit)) return false;
+    if (!for_each_valid_batch(segment, 0, visit)) return false;
 
     if (intact_bytes < segment.size()) {
       loader_log().warn("{} has an invalid batch at position {}; its indexes cannot be verified", segment.file().path(),

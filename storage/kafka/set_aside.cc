@@ -1,9 +1,11 @@
 #include "storage/kafka/set_aside.h"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <ranges>
 #include <utility>
 #include <vector>
@@ -23,11 +25,18 @@ namespace {
 constexpr int64_t kTailRetentionMs = int64_t{7} * 24 * 3600 * 1000;
 constexpr std::string_view kRecoveryTailSuffix = "-recovery";
 
-// Whether the file starts with a message of magic 0 or 1. Those formats never follow v2 batches in practice.
+// Whether the file starts with a message of magic 0 or 1. Those formats rarely follow v2 batches.
 Result<bool> starts_with_legacy_message(File& file) {
   std::array<std::byte, kafka::kMagicPosition + 1> start{};
   KZ_RETURN_IF_ERROR(file.pread(start, 0));
   return start != decltype(start){} && kafka::magic_at(Bytes(start)) != 2;
+}
+
+// Returns the first position at or after `position` that is not in a hole, as far as the file system can tell.
+int64_t next_data(const File& file, int64_t position, int64_t size) {
+  const int64_t data = ::lseek(file.fd(), position, SEEK_DATA);
+  if (data >= 0) return data;
+  return errno == ENXIO ? size : position;
 }
 
 // Returns the first header at or after `position` that fits the segment and ends within the file. Any zero byte could
@@ -52,6 +61,8 @@ Result<std::optional<BatchInfo>> find_batch_header(File& file, Offset base, int6
       if (in_offset_range && info->size <= size - info->position) return *info;
     }
     position += static_cast<int64_t>(candidates);
+    // Preallocated space is a hole. A header begins with zeros, so it may begin before the next data.
+    position = std::max(position, next_data(file, position, size) - static_cast<int64_t>(kafka::kBatchHeaderSize));
   }
 }
 
@@ -84,6 +95,12 @@ Status for_each_valid_batch(File& file, Offset base, int64_t position,
   return {};
 }
 
+Status for_each_valid_batch(Segment& segment, int64_t position,
+                            const std::function<Status(const BatchScan::Batch&)>& each) {
+  KZ_TRY(const auto file, segment.file().pin());  // holes are found through the file descriptor
+  return for_each_valid_batch(*file, segment.base(), position, each);
+}
+
 bool SetAsideDirectories::add(std::string_view name) {
   if (name.starts_with(kSetAsideOffsetsPrefix))
     committed.emplace_back(name);
@@ -109,7 +126,7 @@ Result<std::string> set_aside_segments(FileSystem& fs, const std::string& dir, S
     end = std::max(end, saturating_add(batch.info.last_offset, 1));
     return Status{};
   };
-  KZ_RETURN_IF_ERROR(for_each_valid_batch(partial.file(), partial.base(), position, extend));
+  KZ_RETURN_IF_ERROR(for_each_valid_batch(partial, position, extend));
   const bool copies = valid_bytes > 0;
 
   // A copy that fills the disk, even briefly, would fail the appends to other logs and take the directory offline.
@@ -121,7 +138,7 @@ Result<std::string> set_aside_segments(FileSystem& fs, const std::string& dir, S
   const auto whole = segments.subspan(1);
   for (const auto& segment : std::views::reverse(whole)) {
     if (end > segment->base()) first = std::min(first, segment->base());
-    if (end <= segment->base()) KZ_RETURN_IF_ERROR(for_each_valid_batch(segment->file(), segment->base(), 0, extend));
+    if (end <= segment->base()) KZ_RETURN_IF_ERROR(for_each_valid_batch(*segment, 0, extend));
   }
   if (valid_bytes == 0) return std::string();
 
@@ -138,7 +155,7 @@ Result<std::string> set_aside_segments(FileSystem& fs, const std::string& dir, S
       const auto write = [&](const BatchScan::Batch& batch) {
         return copy->pwrite(batch.bytes, std::exchange(size, size + batch.info.size));
       };
-      KZ_RETURN_IF_ERROR(for_each_valid_batch(partial.file(), partial.base(), position, write));
+      KZ_RETURN_IF_ERROR(for_each_valid_batch(partial, position, write));
       KZ_RETURN_IF_ERROR(copy->sync());
     }
     // link_or_copy() also syncs the file's data, so only the directories remain to be synced.

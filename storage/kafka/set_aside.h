@@ -38,6 +38,8 @@ struct SetAsideDirectories {
 // for the next batch. `base` is the segment's base offset. Stops at the first error of `each` or of a read.
 Status for_each_valid_batch(File& file, Offset base, int64_t position,
                             const std::function<Status(const BatchScan::Batch&)>& each);
+Status for_each_valid_batch(Segment& segment, int64_t position,
+                            const std::function<Status(const BatchScan::Batch&)>& each);
 
 // Saves the valid batches of `segments` (not empty), from `position` in the first one on, before they are removed from
 // the log in `dir`. Returns the new subdirectory, which is durable, or "" if there is no such batch. The first

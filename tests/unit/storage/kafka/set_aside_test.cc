@@ -3,6 +3,8 @@
 
 #include "storage/kafka/names.h"
 #include "tests/unit/storage/kafka/manager_fixture.h"
+#include "tests/unit/storage/watched_fs.h"
+#include "tests/unit/temp_dir.h"
 
 using namespace kz;
 using namespace kz::test;
@@ -157,4 +159,23 @@ TEST_CASE("retention.bytes deletes the oldest tails, but not the newest one or c
     CHECK(f.disk.present(newer));
     CHECK(f.log->has_set_aside_records());
   }
+}
+
+TEST_CASE("the search for valid batches does not read holes, and finds a batch after one") {
+  constexpr int64_t kHoleBytes = 64 << 20;
+  const TempDir dir;
+  WatchedFs fs(storage::posix_fs());
+  const auto segment = storage::Segment::create(fs, dir.path, 0, kTime, 2 * kHoleBytes).value();
+  const Slice batch = batch_of(1);
+  REQUIRE(segment->file().pwrite(batch.bytes(), 0));
+  REQUIRE(segment->file().pwrite(batch.bytes().subspan(8), kHoleBytes));  // its base offset, 0, is in the hole
+  int reads = 0;
+  fs.before_read = [&] { ++reads; };
+  std::vector<int64_t> positions;
+  REQUIRE(storage::for_each_valid_batch(*segment, 0, [&](const storage::BatchScan::Batch& found) {
+    positions.push_back(found.info.position);
+    return Status{};
+  }));
+  CHECK(positions == std::vector<int64_t>{0, kHoleBytes - 8});
+  CHECK(reads < 200);
 }
