@@ -12,6 +12,10 @@
 namespace kz::storage {
 namespace {
 
+// is_replaced() compares the addresses.
+constexpr char kOtherDirectory[] = "is no longer the directory that this server has locked";
+constexpr char kOtherFile[] = "is not the file that this server has closed, because its data ends elsewhere";
+
 // The cleanup after a failure may fail too, so one entry is not enough.
 struct RecentFileErrors {
   std::array<std::pair<Error, std::string>, 16> entries;
@@ -31,6 +35,8 @@ const std::pair<Error, std::string>* find_recent_error(const Error& error) {
 
 std::string remedy_for_file_error(const Error& error) {
   if (is_corruption(error)) return "restore the file from another replica or a backup";
+  if (is_replaced(error))
+    return "check that the right disk is mounted before the server starts, and that no other program changes its files";
   if (error.detail == EROFS) return "check the kernel log (dmesg), and mount the file system for writing";
   if (error.code == Errc::kDiskFull || error.detail == ENOSPC || error.detail == EDQUOT) return "free up disk space";
   switch (error.code) {
@@ -63,11 +69,18 @@ std::unexpected<Error> failed_on(std::string_view path, const Error& error) {
   return std::unexpected(error);
 }
 
+std::unexpected<Error> replaced(std::string_view path, Replaced finding) {
+  return failed_on(path, {Errc::kIo, finding == Replaced::kDirectory ? kOtherDirectory : kOtherFile, ESTALE});
+}
+
+bool is_replaced(const Error& error) { return error.what == &kOtherDirectory[0] || error.what == &kOtherFile[0]; }
+
 Failure explain(std::string subject, const Error& error) {
   const auto* const known = find_recent_error(error);
   const Error& original = known ? known->first : error;
   std::string cause = known ? fmt::format("{} {}: {}", error.what, known->second, error_text(original))
                             : fmt::format("{} ({}, {})", error_text(error), error.what, error.detail);
+  if (is_replaced(error)) cause = fmt::format("{} {}", known ? known->second : "the path", error.what);
   return {std::move(subject), std::move(cause), remedy_for_file_error(original), error.code};
 }
 

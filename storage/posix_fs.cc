@@ -28,6 +28,7 @@
 #include "core/base/untrusted_files.h"
 #include "storage/file_descriptor_reserve.h"
 #include "storage/file_error.h"
+#include "storage/locked_directories.h"
 #include "storage/open_files.h"
 #include "storage/page_cache.h"
 
@@ -193,7 +194,8 @@ bool try_both_locks(int fd, short fcntl_type) {
 
 class PosixLock final : public FileLock {
  public:
-  explicit PosixLock(Descriptor fd) : fd_(std::move(fd)) {}
+  PosixLock(Descriptor fd, LockedDirectories::Registration directory)
+      : fd_(std::move(fd)), directory_(std::move(directory)) {}
 
   std::string identity() const override {
     std::string boot_id;
@@ -206,11 +208,13 @@ class PosixLock final : public FileLock {
 
  private:
   Descriptor fd_;
+  LockedDirectories::Registration directory_;
 };
 
 class PosixFs final : public FileSystem {
  public:
   Result<std::unique_ptr<File>> open(const std::string& path, OpenMode mode) override {
+    KZ_RETURN_IF_ERROR(locked_directories_.check(path));
     int flags = O_CLOEXEC | (UntrustedFiles::in_effect() ? O_NONBLOCK | O_NOCTTY : 0);
     switch (mode) {
       case OpenMode::kRead:
@@ -240,12 +244,14 @@ class PosixFs final : public FileSystem {
 
   Status rename(const std::string& from, const std::string& to) override {
     assert_may_block(from);
+    KZ_RETURN_IF_ERROR(locked_directories_.check(from));
     if (::rename(from.c_str(), to.c_str()) != 0) return fail_errno("rename", from);
     return {};
   }
 
   Status link_or_copy(const std::string& from, const std::string& to) override {
     assert_may_block(from);
+    KZ_RETURN_IF_ERROR(locked_directories_.check(from));
     if (::link(from.c_str(), to.c_str()) != 0) return copy_file(from, to);
     KZ_TRY(auto file, open(to, OpenMode::kReadWrite));
     return file->sync();
@@ -253,12 +259,14 @@ class PosixFs final : public FileSystem {
 
   Status remove(const std::string& path) override {
     assert_may_block(path);
+    KZ_RETURN_IF_ERROR(locked_directories_.check(path));
     if (::remove(path.c_str()) != 0) return fail_errno("remove", path);
     return {};
   }
 
   Status remove_tree(const std::string& path) override {
     assert_may_block(path);
+    KZ_RETURN_IF_ERROR(locked_directories_.check(path));
     struct stat st{};
     if (::lstat(path.c_str(), &st) != 0) return fail_errno("lstat", path);
     if (S_ISDIR(st.st_mode)) {
@@ -269,6 +277,7 @@ class PosixFs final : public FileSystem {
   }
 
   Status create_directories(const std::string& path) override {
+    KZ_RETURN_IF_ERROR(locked_directories_.check(path));
     for (size_t slash = path.find('/', 1); slash != std::string::npos; slash = path.find('/', slash + 1)) {
       KZ_RETURN_IF_ERROR(make_directory(path.substr(0, slash)));
     }
@@ -276,6 +285,7 @@ class PosixFs final : public FileSystem {
   }
 
   Status sync_directory(const std::string& path) override {
+    KZ_RETURN_IF_ERROR(locked_directories_.check(path));
     const Descriptor fd(retry_open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     if (fd.get() < 0) return fail_errno("open directory", path);
     while (::fsync(fd.get()) != 0) {
@@ -285,6 +295,7 @@ class PosixFs final : public FileSystem {
   }
 
   Status sync_file_system(const std::string& path) override {
+    KZ_RETURN_IF_ERROR(locked_directories_.check(path));
     const Descriptor fd(retry_open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     if (fd.get() < 0) return fail_errno("open directory", path);
     return ::syncfs(fd.get()) == 0 ? Status{} : failed_on(path, {Errc::kIo, "syncfs", errno});
@@ -292,6 +303,7 @@ class PosixFs final : public FileSystem {
 
   Result<FileInfo> stat(const std::string& path) override {
     assert_may_block(path);
+    KZ_RETURN_IF_ERROR(locked_directories_.check(path));
     struct stat st{};
     if (::stat(path.c_str(), &st) != 0) return fail_errno("stat", path);
     return FileInfo{st.st_size, st.st_mtim.tv_sec * 1000 + st.st_mtim.tv_nsec / 1'000'000, S_ISDIR(st.st_mode)};
@@ -299,6 +311,7 @@ class PosixFs final : public FileSystem {
 
   Status set_modified(const std::string& path, int64_t mtime_ms) override {
     assert_may_block(path);
+    KZ_RETURN_IF_ERROR(locked_directories_.check(path));
     const timespec modified{mtime_ms / 1000, mtime_ms % 1000 * 1'000'000};
     const std::array<timespec, 2> times{timespec{0, UTIME_OMIT}, modified};
     if (::utimensat(AT_FDCWD, path.c_str(), times.data(), 0) != 0) return fail_errno("utimensat", path);
@@ -306,6 +319,7 @@ class PosixFs final : public FileSystem {
   }
 
   Result<std::vector<std::string>> list(const std::string& directory) override {
+    KZ_RETURN_IF_ERROR(locked_directories_.check(directory));
     // Avoids opendir(), whose file descriptor would bypass the reserve.
     const Descriptor fd(retry_open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     if (fd.get() < 0) return fail_errno("opendir", directory);
@@ -331,6 +345,8 @@ class PosixFs final : public FileSystem {
     const bool read_only = ::faccessat(AT_FDCWD, path.c_str(), W_OK, AT_EACCESS) != 0 && errno == EACCES;
     Descriptor fd(retry_open(path, (read_only ? O_RDONLY : O_RDWR | O_CREAT) | O_CLOEXEC));
     if (fd.get() < 0) return fail_errno("open lock file", path);
+    auto directory =
+        locked_directories_.add(parent_directory(path));  // before the wait, in which a disk may be mounted
     // A killed process keeps its locks until the kernel has closed all of its files, possibly thousands. Retry for one
     // second so that an immediate restart succeeds.
     for (int tries_left = 100; !try_both_locks(fd.get(), read_only ? F_RDLCK : F_WRLCK);) {
@@ -339,11 +355,12 @@ class PosixFs final : public FileSystem {
       if (--tries_left == 0) return fail(Errc::kLocked, "lock file", EWOULDBLOCK);
       ::usleep(10'000);
     }
-    return std::make_unique<PosixLock>(std::move(fd));
+    return std::make_unique<PosixLock>(std::move(fd), std::move(directory));
   }
 
   Result<std::pair<int64_t, int64_t>> space(const std::string& path) override {
     assert_may_block(path);
+    KZ_RETURN_IF_ERROR(locked_directories_.check(path));
     struct statvfs st{};
     if (::statvfs(path.c_str(), &st) != 0) return fail_errno("statvfs", path);
     const auto unit = static_cast<int64_t>(st.f_frsize);
@@ -355,6 +372,7 @@ class PosixFs final : public FileSystem {
   std::atomic<bool> warned_{false};
   std::atomic<std::chrono::steady_clock::time_point> no_waits_until_{};
   std::once_flag budget_once_;
+  LockedDirectories locked_directories_;  // every operation on a path checks it first
 
   // Called on the first lock(), because only servers lock directories. Gives half of the file descriptor limit to the
   // open file cache, and reserves a few more for files that are opened after sockets have taken the rest.

@@ -343,6 +343,8 @@ bool LogDirectory::is_full() const {
 
 void LogDirectory::update_space() {
   const auto space = fs_.space(path_);
+  // Appends to open files would go on unnoticed, into a directory that the next startup does not see.
+  if (!space && is_replaced(space.error())) return report_error(space.error(), "Error while checking dir " + path_);
   MutexLock lock(mutex_);
   space_ = space.value_or(std::pair<int64_t, int64_t>(-1, -1));
 }

@@ -93,7 +93,7 @@ class LogDirectory {
   bool is_slow() const { return overdue || longest_disk_wait() > options_.change_wait_max; }
   bool is_full() const KZ_EXCLUDES(mutex_);  // as of the last update_space()
   LogStore::DirInfo info() const;
-  void update_space();
+  void update_space();                                      // also takes the directory offline if it has been replaced
   void set_stalled_logs(std::vector<StalledWork> stalled);  // logs the changes
   void watch_disk();                                        // see LogManager::watch_disks()
 

@@ -7,6 +7,7 @@
 #include "core/base/error_text.h"
 #include "core/text/number.h"
 #include "core/text/properties.h"
+#include "storage/file_error.h"
 
 namespace kz::storage {
 
@@ -63,6 +64,7 @@ Fallible<MetaProperties> read_meta_properties(FileSystem& fs, const std::vector<
     const std::string path = dir + "/" + kMetaPropertiesName;
     const auto text = fs.read_file(path);
     if (!text && text.error().code == Errc::kNotFound) continue;
+    if (!text && is_replaced(text.error())) return std::unexpected(explain("Cannot read " + path, text.error()));
     if (!text)
       return failure(fmt::format("{} cannot be read: {}. Make it readable, or remove {} from log.dirs", path,
                                  error_text(text.error()), dir));

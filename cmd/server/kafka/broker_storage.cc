@@ -11,6 +11,7 @@
 #include "core/text/join.h"
 #include "net/reactor.h"
 #include "storage/disk_pool.h"
+#include "storage/file_error.h"
 #include "storage/kafka/cleaner.h"
 #include "storage/kafka/log_manager.h"
 #include "storage/kafka/meta_properties.h"
@@ -222,7 +223,8 @@ void BrokerStorage::limit_producers(size_t bytes) { impl_->logs_.limit_producers
 std::vector<const storage::DiskPool*> BrokerStorage::pools() const { return impl_->logs_.pools(); }
 // Empty if the first log directory is offline, because this broker may not hold its lock.
 std::string BrokerStorage::session_file() const {
-  return impl_->logs_.directories().front().offline ? "" : impl_->config_.data_dirs.front() + "/" + kSessionFile;
+  const auto first = impl_->logs_.directories().front();
+  return first.offline ? "" : first.path + "/" + kSessionFile;
 }
 std::string BrokerStorage::lock_identity() const { return impl_->logs_.lock_identity(); }
 const broker::EventTimer& BrokerStorage::flushes() const { return impl_->flushes_; }
@@ -247,7 +249,7 @@ Fallible<BrokerId> BrokerStorage::check_identity(const std::string& cluster_id, 
 Fallible<void> BrokerStorage::write_identity(const std::string& cluster_id, BrokerId id) {
   const storage::MetaProperties meta{id, cluster_id, impl_->embedded_zookeeper_};
   if (auto wrote = storage::write_meta_properties(impl_->fs_, impl_->online(), meta, wall_ms()); !wrote) {
-    return failure("meta.properties cannot be written", wrote.error());
+    return std::unexpected(storage::explain("meta.properties cannot be written", wrote.error()));
   }
   return {};
 }
