@@ -1,5 +1,7 @@
 #include "storage/open_files.h"
 
+#include <algorithm>
+#include <array>
 #include <utility>
 
 #include "storage/file_error.h"
@@ -24,11 +26,29 @@ Result<std::shared_ptr<File>> CachedFile::pin(DiskWait wait) {
   MutexLock opening(path_mutex_);
   if (auto file = pin_if_open()) return file;
   KZ_TRY(const std::shared_ptr<File> file, fs_.open(current_path(), mode_));
+  KZ_RETURN_IF_ERROR(check_end(*file));
   {
     MutexLock lock(mutex_);
     pinned_ = file;
   }
   return pin_if_open();
+}
+
+void CachedFile::expect_end(int64_t data_end, int64_t size) {
+  MutexLock lock(mutex_);
+  end_ = End{data_end, size};
+}
+
+Status CachedFile::check_end(File& file) {
+  MutexLock lock(mutex_);
+  const std::optional<End> end = end_;
+  lock.unlock();
+  if (!end) return {};
+  KZ_TRY(const int64_t size, file.size());
+  std::array<std::byte, 16> after_data{};  // covers the length of a batch, which is never 0
+  if (size == end->file && end->data < size) KZ_RETURN_IF_ERROR(file.pread(after_data, end->data));
+  if (size == end->file && after_data == decltype(after_data){}) return {};
+  return replaced(file.path(), Replaced::kFile);
 }
 
 void CachedFile::close() {
@@ -66,14 +86,23 @@ Result<size_t> CachedFile::read_at(MutableBytes into, int64_t position, DiskWait
 
 Status CachedFile::pwritev(std::span<const Bytes> pieces, int64_t position) {
   KZ_TRY(const auto file, pin());
-  return file->pwritev(pieces, position);
+  const Status written = file->pwritev(pieces, position);
+  for (const Bytes piece : pieces) position += std::ssize(piece);
+  MutexLock lock(mutex_);
+  if (!written) end_.reset();  // it is unknown now
+  if (end_) end_ = End{std::max(end_->data, position), std::max(end_->file, position)};
+  return written;
 }
 
 Status CachedFile::append(Bytes bytes, int64_t end) {
   KZ_TRY(const auto file, pin());
   const Status written = file->pwrite(bytes, end);
-  if (written) return {};
-  const Status undone = file->truncate(end);
+  if (written) {
+    MutexLock lock(mutex_);
+    if (end_) end_ = End{end + std::ssize(bytes), std::max(end_->file, end + std::ssize(bytes))};
+    return {};
+  }
+  const Status undone = truncate(end);
   return undone ? written
                 : failed_on(current_path(), {Errc::kIo, "removing a partial write from", undone.error().detail});
 }
@@ -86,7 +115,11 @@ Status CachedFile::sync() {
 
 Status CachedFile::truncate(int64_t size) {
   KZ_TRY(const auto file, pin());
-  return file->truncate(size);
+  const Status truncated = file->truncate(size);
+  MutexLock lock(mutex_);
+  if (!truncated) end_.reset();  // it is unknown now
+  if (end_) end_ = End{std::min(end_->data, size), size};
+  return truncated;
 }
 
 Result<int64_t> CachedFile::size() {

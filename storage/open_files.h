@@ -5,6 +5,7 @@
 #include <atomic>
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -55,6 +56,10 @@ class CachedFile final : public File {
   // both is_cached() and the read.
   Result<std::shared_ptr<File>> pin(DiskWait wait = DiskWait::kAllowed) KZ_EXCLUDES(path_mutex_, mutex_);
   void close();
+  // Declares that the file has `size` bytes, which are zeros from `data_end` on. Writes and truncations through this
+  // object keep both up to date. From then on, pin() fails with replaced() if it opens a file that ends elsewhere.
+  // Inode numbers would not do: they are reused, some file systems change them, and a copy is as good as the file.
+  void expect_end(int64_t data_end, int64_t size) KZ_EXCLUDES(mutex_);
   void on_renamed(std::string path) KZ_EXCLUDES(mutex_);  // updates the path after an external rename
   // Renames the file, excluding concurrent opens by the old name. Returns kNotFound if the file does not exist yet; it
   // is then created under the new name.
@@ -78,13 +83,19 @@ class CachedFile final : public File {
 
  private:
   friend class OpenFiles;
+  struct End {
+    int64_t data = 0;
+    int64_t file = 0;
+  };
   std::shared_ptr<File> pin_if_open() KZ_EXCLUDES(mutex_);
+  Status check_end(File& file) KZ_EXCLUDES(mutex_);
 
   FileSystem& fs_;
   const OpenMode mode_;
   Mutex path_mutex_;                                    // held while the file is opened or renamed
   mutable Mutex mutex_ KZ_ACQUIRED_AFTER(path_mutex_);  // never held during I/O
   std::string path_ KZ_GUARDED_BY(mutex_);
+  std::optional<End> end_ KZ_GUARDED_BY(mutex_);  // changes only while the file is pinned, or in expect_end()
   std::shared_ptr<File> file_ KZ_GUARDED_BY(mutex_);
   std::weak_ptr<File> pinned_ KZ_GUARDED_BY(mutex_);  // same file as file_; outlives eviction while it is pinned
   size_t slot_ KZ_GUARDED_BY(&OpenFiles::mutex_) = SIZE_MAX;  // index in OpenFiles::open_

@@ -17,7 +17,7 @@ namespace {
 
 // kIo stands for every errno without a code of its own. The kernel makes a file system read-only after errors.
 bool is_disk_failure(const Error& error) {
-  return (error.code == Errc::kIo && error.detail != ENOMEM) ||
+  return (error.code == Errc::kIo && error.detail != ENOMEM && !is_replaced(error)) ||
          (error.code == Errc::kPermission && error.detail == EROFS);
 }
 
@@ -33,6 +33,7 @@ Failure describe_unreadable(const std::string& file, const Error& error, bool de
                               parent_directory(file)),
         .code = error.code};
   }
+  if (is_replaced(error)) return explain("Cannot read " + file, error);
   if (is_corruption(error)) {
     return {
         .message = fmt::format("{} is corrupt: {} at {}", file, error.what, error.detail),
