@@ -1,6 +1,7 @@
 #include "storage/kafka/local_log.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <chrono>
 #include <ranges>
 #include <utility>
@@ -230,6 +231,7 @@ Status LocalLog::handle_deleted_active(Segment& active, const Error& error) {
   if (active.size() > 0)
     return segments_.report_unreadable(active, active.base(), error) ? Status{} : std::unexpected(error);
   KZ_RETURN_IF_ERROR(segments_.fs().open(active.file().path(), OpenMode::kCreateNew));
+  active.file().expect_end(0, 0);
   segments_.report_readable(active);
   MutexLock lock(mutex());
   flusher_.mark_directory_dirty();
@@ -521,6 +523,10 @@ Status LocalLog::truncate_fully(Offset offset) {
   };
 
   const auto work = [&]() KZ_REQUIRES(job_mutex(), flusher_.flush_mutex_) -> Status {
+    // The rename of the new segment must not replace a file that is not part of the log.
+    const std::string path = directory + "/" + segment_file_name(offset, kLogSuffix);
+    if (std::ranges::count(segments, offset, &Segment::base) == 0 && segments_.fs().exists(path))
+      return failed_on(path, {Errc::kExists, "create", EEXIST});
     KZ_RETURN_IF_ERROR(before_truncation(0));
     KZ_TRY(const auto snapshots, list_snapshots(segments_.fs(), directory));
     // The new segment has a suffix that ends in .deleted, so the next startup removes it if a crash comes before its

@@ -190,6 +190,27 @@ void LogDirectory::close() {
 
 // ---- Creation, deletion and checkpoints ----
 
+// A new log may take over the empty files of a failed creation. Other segment files were put there after the startup.
+// They concern only their partition, so the directory stays online.
+Status LogDirectory::check_no_segments(const std::string& log_path) {
+  const auto names = fs_.list(log_path);
+  if (!names && names.error().code == Errc::kNotFound) return {};  // the creation reports what is wrong with the path
+  if (!names) {
+    report_error(names.error(), "Error while listing " + log_path);
+    return std::unexpected(names.error());
+  }
+  for (const std::string& name : *names) {
+    const auto offset = offset_of_file(name);
+    if (!offset || (*offset == 0 && fs_.stat(log_path + "/" + name).value_or(FileInfo{.size = 1}).size == 0)) continue;
+    log_.error(
+        "Cannot create a log in {}, which has the file {} that this broker has not loaded. The replica stays offline. "
+        "Restart the broker to load that directory, or move it out of log.dirs first to get an empty log",
+        log_path, name);
+    return fail(Errc::kExists, "a log that the broker has not loaded");
+  }
+  return {};
+}
+
 Result<std::shared_ptr<Log>> LogDirectory::create(const std::string& name, const TopicPartition& tp,
                                                   const LogConfig& config, kafka::Uuid topic_id,
                                                   int64_t producer_expiration_ms) {
@@ -211,6 +232,7 @@ Result<std::shared_ptr<Log>> LogDirectory::create(const std::string& name, const
   // the next startup would find the partition twice and refuse to go on.
   const auto before = fs_.stat(log_path);
   const bool is_new = !before && before.error().code == Errc::kNotFound;
+  if (!is_new) KZ_RETURN_IF_ERROR(check_no_segments(log_path));
   const auto failed = [&](const Error& error, const std::string& message) {
     report_error(error, message);
     // An empty directory can be removed even without a free file descriptor, which remove_tree() needs.

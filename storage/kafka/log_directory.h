@@ -72,7 +72,7 @@ class LogDirectory {
   void append_pools(std::vector<const DiskPool*>& out) const;
   void run_change(const std::function<void()>& job);  // on the thread that creates and removes logs, if there is one
 
-  // Creates a log in the subdirectory `name`, and adds it to log_count.
+  // Creates a log in the subdirectory `name`, and adds it to log_count. Fails with kExists if it has segments.
   Result<std::shared_ptr<Log>> create(const std::string& name, const TopicPartition& tp, const LogConfig& config,
                                       kafka::Uuid topic_id, int64_t producer_expiration_ms);
   // Renames `log` to `name`, and removes its files after file.delete.delay.ms. If the disk has no space for that name,
@@ -102,6 +102,7 @@ class LogDirectory {
 
  private:
   bool submit(DiskPool& pool, DiskPool::Job job);
+  Status check_no_segments(const std::string& log_path);
   Status write_checkpoints(CheckpointKind kind) KZ_EXCLUDES(checkpoint_mutex_);
   Duration longest_disk_wait() const;
   std::optional<StalledWork> stalled_disk() const;

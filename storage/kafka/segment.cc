@@ -1,6 +1,7 @@
 #include "storage/kafka/segment.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <functional>
 #include <utility>
 
@@ -12,6 +13,7 @@
 #include "core/kafka/record/compress.h"
 #include "core/kafka/record/legacy.h"
 #include "core/kafka/record/walk.h"
+#include "storage/file_error.h"
 #include "storage/kafka/names.h"
 
 namespace kz::storage {
@@ -36,7 +38,11 @@ Result<std::shared_ptr<Segment>> Segment::create(FileSystem& fs, const std::stri
                                                  int64_t preallocate_bytes, std::string_view suffix) {
   std::shared_ptr<Segment> s(new Segment(fs, dir, base, suffix));
   s->created_ms_ = now_ms;
-  const Status created_files = s->create_files(preallocate_bytes);
+  // A file with a suffix is left over from an earlier attempt. Without one, only an empty file may be taken over.
+  KZ_TRY(auto file, fs.open(s->file_.path(), suffix.empty() ? OpenMode::kCreate : OpenMode::kTruncate));
+  KZ_TRY(const int64_t size, file->size());
+  if (size > 0) return failed_on(file->path(), {Errc::kExists, "create", EEXIST});
+  const Status created_files = s->create_files(std::move(file), preallocate_bytes);
   if (created_files) return s;
   // Remove the partial files. The previous segment may now grow past `base`, and at the next startup a leftover file
   // would hide those records. Startup removes files with a suffix.
@@ -45,14 +51,14 @@ Result<std::shared_ptr<Segment>> Segment::create(FileSystem& fs, const std::stri
   return std::unexpected(created_files.error());
 }
 
-Status Segment::create_files(int64_t preallocate_bytes) {
+Status Segment::create_files(std::unique_ptr<File> file, int64_t preallocate_bytes) {
   // The file is closed again until the first write, because most partitions of a large cluster are idle.
-  KZ_TRY(auto file, fs_.open(file_.path(), OpenMode::kTruncate));
   if (preallocate_bytes > 0) {
     KZ_RETURN_IF_ERROR(file->truncate(preallocate_bytes));
     preallocated_ = true;
   }
   file.reset();
+  file_.expect_end(0, std::max<int64_t>(preallocate_bytes, 0));
   KZ_RETURN_IF_ERROR(offset_index_.create(true));
   KZ_RETURN_IF_ERROR(time_index_.create(true));
   return txn_index_.reset();
@@ -62,6 +68,7 @@ Result<std::shared_ptr<Segment>> Segment::open(FileSystem& fs, const std::string
   std::shared_ptr<Segment> s(new Segment(fs, dir, base));
   KZ_TRY(const FileInfo info, fs.stat(s->file_.path()));
   s->size_ = info.size;
+  s->file_.expect_end(info.size, info.size);
   s->created_ms_ = info.mtime_ms;
   return s;
 }

@@ -26,8 +26,8 @@ inline int64_t preallocation_of(const LogConfig& config) { return config.preallo
 // (open_files.h). A FileSlice keeps the log file readable even after it is renamed or deleted.
 class Segment {
  public:
-  // Creates an empty segment, overwriting any existing files. The log file is extended to `preallocate_bytes` and
-  // trimmed by seal(). `suffix` is appended to all file names.
+  // Creates an empty segment, whose log file is extended to `preallocate_bytes` and trimmed by seal(). `suffix` is
+  // appended to all file names. Without a suffix, fails with kExists and changes nothing if the log file has data.
   static Result<std::shared_ptr<Segment>> create(FileSystem& fs, const std::string& dir, Offset base, int64_t now_ms,
                                                  int64_t preallocate_bytes = 0, std::string_view suffix = {});
   // Opens an existing .log file. The caller must then call open_indexes() or rebuild the indexes.
@@ -121,7 +121,7 @@ class Segment {
   Result<OffsetPosition> confirmed(OffsetPosition entry, DiskWait wait);
   Result<bool> has_timestamp(TimeEntry entry);  // whether the batch at its offset has that largest timestamp
   Result<bool> txn_index_matches();
-  Status create_files(int64_t preallocate_bytes);
+  Status create_files(std::unique_ptr<File> file, int64_t preallocate_bytes);
   Status load_max_timestamp() KZ_EXCLUDES(mutex_);
 
   FileSystem& fs_;
