@@ -86,6 +86,8 @@ void Controller::on_watch(ZkWatch what, const std::string& path) {
     const auto id = zkpath::broker_id_of(p);
     if (id) event("broker-" + std::to_string(*id), [this, id] { return process_broker_modified(*id); });
   } else if (what == ZkWatch::kDataChanged && p.starts_with("/brokers/topics/")) {
+    // No other znode that ZkContinuity counts shows a new assignment. If this write fails, only that count is too low.
+    port_.set(zkpath::kTopics, "", -1, [](const ZkResult&) {});
     const std::string topic(zkpath::base_name(p));
     event("partitions-" + topic, [this, topic] { return process_partition_change(topic); });
   }

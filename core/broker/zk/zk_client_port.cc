@@ -245,7 +245,7 @@ void ZkClientPort::fire(const client::ZkWatchEvent& event) {
 ZkPort::Done ZkClientPort::timed(Done done) {
   return [this, started = executor_.clock(), inner = std::move(done)](auto&& result) mutable {
     request_timer_.record(executor_.clock() - started, executor_.clock());
-    continuity_.on_response();
+    continuity_.on_response(result);
     inner(std::forward<decltype(result)>(result));
   };
 }

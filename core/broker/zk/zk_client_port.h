@@ -102,7 +102,7 @@ class ZkClientPort final : public ZkPort {
   log::Logger log_;
   EventTimer request_timer_;
   client::ZkClient client_;
-  ZkContinuity continuity_{client_};
+  ZkContinuity continuity_{client_, [this](Failure why) { on_server_checked(std::unexpected(std::move(why))); }};
   std::unique_ptr<client::ZkClient> predecessor_;
   TimePoint disconnected_at_;
   std::set<std::string> hints_;  // hints logged since the last connection

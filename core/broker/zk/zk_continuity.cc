@@ -20,12 +20,13 @@ constexpr std::array<std::string_view, 9> kCountedZnodes = {
 
 constexpr const char* kContinuityRemedy =
     "put back ZooKeeper's latest dataDir, and the brokers rejoin automatically. If only an older backup is left, "
-    "restore it and restart all brokers. Until then they keep serving their partitions, but topics cannot be created "
+    "stop all brokers, restore it and only then start them; see `Restore only ZooKeeper` in the documentation. Until "
+    "then they keep serving their partitions, but topics cannot be created "
     "or changed";
 
 // Grows with each write of the znode and each new child. Deleting a child raises cversion and lowers num_children, so
 // the sessions that expire in a restored copy do not count. The sum wraps around, as its terms do.
-uint32_t change_count(const zk::Stat& stat) {
+uint32_t change_count(const auto& stat) {
   return static_cast<uint32_t>(stat.version) + static_cast<uint32_t>(stat.cversion) +
          static_cast<uint32_t>(stat.num_children);
 }
@@ -47,6 +48,11 @@ Failure session_not_granted(std::string_view server) {
           .remedy = fmt::format("if it has lost data, {}", kContinuityRemedy)};
 }
 
+bool ZkContinuity::Count::is_older_than(const Count& seen) const {
+  if (czxid == seen.czxid) return static_cast<int32_t>(changes - seen.changes) < 0;
+  return czxid != 0 && czxid < seen.czxid;
+}
+
 void ZkContinuity::read(Watches watches, std::move_only_function<void(Reading)> done) {
   const auto found = std::make_shared<Reading>();
   const auto is_known = [found](KeeperCode code) {
@@ -59,7 +65,7 @@ void ZkContinuity::read(Watches watches, std::move_only_function<void(Reading)> 
     const bool watch = watches == Watches::kSet && path == zkpath::kProducerIdBlock;
     client_.exists(std::string(path), client::ZkClient::Watch::by_default(watch),
                    [found, is_known, path](KeeperCode code, const zk::Stat& stat) {
-                     if (is_known(code)) found->counts[path] = change_count(stat);
+                     if (is_known(code)) found->counts[path] = {stat.czxid, change_count(stat)};
                    });
   }
 
@@ -80,15 +86,23 @@ void ZkContinuity::refresh() {
     if (!found.complete) return;
     if (cluster_id_.empty()) cluster_id_ = found.cluster_id.value_or("");
 
-    // A lower count is accepted here, because an operator may delete a znode and create it again. A later failover must
-    // not fail for that. If the whole cluster has been deleted, its last counts stay.
+    // If an operator has deleted the whole cluster, its last counts stay.
     if (found.cluster_id.value_or(cluster_id_) != cluster_id_) return;
-    for (const auto& [path, count] : found.counts) counts_[path] = count;
+    if (auto checked = check_counts(found); !checked) return on_rollback_(std::move(checked.error()));
+    for (const auto& [path, count] : found.counts) {
+      if (count.czxid != 0) counts_[path] = count;
+    }
   });
 }
 
-// A refresh that is in flight was sent after the request that has just completed, so it covers that response.
-void ZkContinuity::on_response() {
+void ZkContinuity::on_response(const ZkResult& result) {
+  // The connection may be lost before the refresh has ended, and the broker already acts on this response.
+  if (const auto seen = counts_.find(result.path); seen != counts_.end() && result.ok()) {
+    const Count count{result.stat.czxid, change_count(result.stat)};
+    if (seen->second.is_older_than(count)) seen->second = count;
+  }
+
+  // A refresh that is in flight was sent after the request that has just completed, so it covers that response.
   if (refreshes_in_flight_ == 0 && client_.connected() && client_.last_zxid() != refreshed_at_) refresh();
 }
 
@@ -102,18 +116,28 @@ void ZkContinuity::check(std::move_only_function<void(Fallible<void>)> done) {
   // A follower that lags does not have older data. It responds to the reads after it has caught up with the leader.
   client_.sync("/", [](KeeperCode) {});
   read(Watches::kNone, [this, d = std::move(done)](const Reading& found) mutable {
-    if (client_.checking_server()) d(compare(found));
+    if (!client_.checking_server()) return;
+    const Fallible<void> same_cluster = check_cluster(found);
+    d(same_cluster ? check_counts(found) : same_cluster);
   });
 }
 
-Fallible<void> ZkContinuity::compare(const Reading& found) const {
+Fallible<void> ZkContinuity::check_cluster(const Reading& found) const {
   if (!found.complete) return failure("ZooKeeper rejects the reads that identify the cluster; its log has the reason");
   if (found.cluster_id.value_or(cluster_id_) != cluster_id_)
     return std::unexpected(wrong_cluster_in_zookeeper(*found.cluster_id, cluster_id_));
 
+  // A cluster that was built again under its old id has only new znodes, of which none counts as older.
+  const auto now = found.counts.find(zkpath::kBrokerIds), seen = counts_.find(zkpath::kBrokerIds);
+  if (now != found.counts.end() && seen != counts_.end() && now->second.czxid != seen->second.czxid)
+    return std::unexpected(wrong_cluster_in_zookeeper({}, cluster_id_));
+  return {};
+}
+
+Fallible<void> ZkContinuity::check_counts(const Reading& found) const {
   for (const auto& [path, count] : found.counts) {
     const auto seen = counts_.find(path);
-    if (seen == counts_.end() || static_cast<int32_t>(count - seen->second) >= 0) continue;
+    if (seen == counts_.end() || !count.is_older_than(seen->second)) continue;
     return failure(fmt::format("ZooKeeper has older data than this broker has seen: changes of {} are missing", path),
                    kContinuityRemedy);
   }

@@ -2,6 +2,7 @@
 data and of changes."""
 
 import shutil
+import signal
 
 import pytest
 
@@ -40,14 +41,25 @@ def create(cluster, topic):
     return cluster.tool("topics", "--create", "--if-not-exists", "--topic", topic)
 
 
+def back_up(server, directory):
+    server.stop()
+    shutil.copytree(server.dir, directory)
+    server.start().ensemble.wait_serving()
+    return directory
+
+
+def raise_zxid(directory):
+    (directory / "zkdata/version-2/acceptedEpoch").write_text("100")
+
+
 @pytest.mark.parametrize("zxid", ["higher", pytest.param("lower", marks=pytest.mark.slow)])
 def test_broker_keeps_its_settings_while_zookeeper_has_an_older_backup(kz, tmp_path, zookeeper, zxid):
     cluster = start_broker(kz, tmp_path, zookeeper, SHORT_SESSION if zxid == "lower" else "")
     try:
         cluster.create_topic("t", 1, 1, "--config", "retention.ms=1000")
+        backup = back_up(zookeeper, tmp_path / "backup")
         zookeeper.stop()
-        backup = shutil.copytree(zookeeper.dir, tmp_path / "backup")
-        ((backup if zxid == "higher" else zookeeper.dir) / "zkdata/version-2/acceptedEpoch").write_text("100")
+        raise_zxid(backup if zxid == "higher" else zookeeper.dir)
         zookeeper.start().ensemble.wait_serving()
         cluster.tool("configs", "--topic", "t", "--alter", "--add-config", "retention.ms=-1", check=0)
 
@@ -59,7 +71,7 @@ def test_broker_keeps_its_settings_while_zookeeper_has_an_older_backup(kz, tmp_p
             assert rejected.returncode == 1 and older in rejected.stdout + rejected.stderr
         else:
             wait_for_line(cluster, "keeps closing this broker's connections")
-        wait_for_line(cluster, "If only an older backup is left, restore it and restart all brokers")
+        wait_for_line(cluster, "If only an older backup is left, stop all brokers, restore it and only then start them")
         assert "retention.ms=-1" in cluster.tool("configs", "--topic", "t", "--describe", check=0).stdout
 
         exchange(zookeeper, backup)
@@ -68,16 +80,34 @@ def test_broker_keeps_its_settings_while_zookeeper_has_an_older_backup(kz, tmp_p
         cluster.close()
 
 
-def test_broker_stays_in_its_session_after_an_operator_has_recreated_a_znode(kz, tmp_path, zookeeper):
+def test_a_backup_that_lacks_only_an_assignment_is_older(kz, tmp_path, zookeeper):
     cluster = start_broker(kz, tmp_path, zookeeper)
     try:
         cluster.create_topic("t", 1, 1)
+        backup = back_up(zookeeper, tmp_path / "backup")
+        raise_zxid(backup)
+        cluster.tool("topics", "--alter", "--topic", "t", "--partitions", 2, check=0)
+        cluster.wait_everywhere("the new partition", "t", lambda found: len(found) == 2 and found[1][0] >= 0)
+        exchange(zookeeper, backup)
+        wait_for_line(cluster, "changes of /brokers/topics are missing")
+    finally:
+        cluster.close()
+
+
+@pytest.mark.parametrize("verbs", [["deleteall"], ["deleteall", "create"]], ids=" and ".join)
+def test_a_znode_that_an_operator_has_deleted_is_no_sign_of_older_data(kz, tmp_path, zookeeper, verbs):
+    cluster = start_broker(kz, tmp_path, zookeeper)
+    (broker,) = cluster.brokers
+    try:
+        cluster.create_topic("t", 1, 1)
         cluster.tool("topics", "--delete", "--topic", "t", check=0)
-        for verb in "deleteall", "create":
-            kzlib.run(kz, "zk-cli", "-server", zookeeper.address, verb, "/admin/delete_topics", check=0)
         cluster.create_topic("u", 1, 1)
 
+        broker.process.kill(signal.SIGSTOP)  # so that it first learns of the change from the check
+        for verb in verbs:
+            kzlib.run(kz, "zk-cli", "-server", zookeeper.address, verb, "/admin/delete_topics", check=0)
         zookeeper.stop()
+        broker.process.kill(signal.SIGCONT)
         zookeeper.start()
         wait_for_line(cluster, "with the existing session")
     finally:
@@ -90,7 +120,7 @@ def test_tools_report_that_zookeeper_has_lost_its_data(kz, tmp_path, zookeeper):
         cluster.create_topic("before", 1, 1)
         for directory in zookeeper.data, zookeeper.log_dir:
             (tmp_path / "empty" / directory.name / "version-2").mkdir(parents=True)
-        (tmp_path / "empty/zkdata/version-2/acceptedEpoch").write_text("100")  # so that it accepts the connection
+        raise_zxid(tmp_path / "empty")  # so that it accepts the connection
         exchange(zookeeper, tmp_path / "empty")
 
         lost = "ZooKeeper no longer has any data for this Kafka cluster"
@@ -100,6 +130,8 @@ def test_tools_report_that_zookeeper_has_lost_its_data(kz, tmp_path, zookeeper):
             assert lost in rejected.stdout + rejected.stderr
         # The broker still serves its cached metadata, and has written nothing.
         assert "before" in cluster.tool("topics", "--list", check=0).stdout
-        assert kzlib.run(kz, "zk-cli", "-server", zookeeper.address, "ls", "/", check=0).stdout.endswith("[zookeeper]\n")
+        assert kzlib.run(kz, "zk-cli", "-server", zookeeper.address, "ls", "/", check=0).stdout.endswith(
+            "[zookeeper]\n"
+        )
     finally:
         cluster.close()

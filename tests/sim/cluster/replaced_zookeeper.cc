@@ -61,7 +61,7 @@ void ClusterSim::check_replaced_zookeeper(int round) {
                                         &SimMetadataWriter::use_up_producer_ids});
   (*writer_.*change)(any_broker());
   await_writer();
-  run_for(ms(100));
+  run_for(ms(2000));  // until every broker has seen it
   std::map<BrokerId, std::string> known;
   for (const auto& [id, broker] : brokers_) known[id] = known_changes(*broker);
 
