@@ -192,6 +192,12 @@ bool try_both_locks(int fd, short fcntl_type) {
   return true;
 }
 
+bool has_path(int fd, const std::string& path) {
+  struct stat opened{}, named{};
+  return ::fstat(fd, &opened) == 0 && ::stat(path.c_str(), &named) == 0 && opened.st_dev == named.st_dev &&
+         opened.st_ino == named.st_ino;
+}
+
 class PosixLock final : public FileLock {
  public:
   PosixLock(Descriptor fd, LockedDirectories::Registration directory)
@@ -343,19 +349,21 @@ class PosixFs final : public FileSystem {
     assert_may_block(path);
     // A start as root leaves a lock file that others can only read. Its shared fcntl lock still excludes Java's.
     const bool read_only = ::faccessat(AT_FDCWD, path.c_str(), W_OK, AT_EACCESS) != 0 && errno == EACCES;
-    Descriptor fd(retry_open(path, (read_only ? O_RDONLY : O_RDWR | O_CREAT) | O_CLOEXEC));
-    if (fd.get() < 0) return fail_errno("open lock file", path);
-    auto directory =
-        locked_directories_.add(parent_directory(path));  // before the wait, in which a disk may be mounted
+
     // A killed process keeps its locks until the kernel has closed all of its files, possibly thousands. Retry for one
     // second so that an immediate restart succeeds.
-    for (int tries_left = 100; !try_both_locks(fd.get(), read_only ? F_RDLCK : F_WRLCK);) {
-      if (errno == EINTR) continue;
-      if (errno != EWOULDBLOCK && errno != EACCES) return fail_errno("lock", path);
-      if (--tries_left == 0) return fail(Errc::kLocked, "lock file", EWOULDBLOCK);
-      ::usleep(10'000);
+    for (int tries_left = 100; tries_left > 0; --tries_left, ::usleep(10'000)) {
+      Descriptor fd(retry_open(path, (read_only ? O_RDONLY : O_RDWR | O_CREAT) | O_CLOEXEC));
+      if (fd.get() < 0) return fail_errno("open lock file", path);
+      auto directory = locked_directories_.add(parent_directory(path));
+      if (!try_both_locks(fd.get(), read_only ? F_RDLCK : F_WRLCK)) {
+        if (errno == EINTR || errno == EWOULDBLOCK || errno == EACCES) continue;
+        return fail_errno("lock", path);
+      }
+      // Apache's broker deletes the file when it stops, and nobody else could see a lock on that one.
+      if (has_path(fd.get(), path)) return std::make_unique<PosixLock>(std::move(fd), std::move(directory));
     }
-    return std::make_unique<PosixLock>(std::move(fd), std::move(directory));
+    return fail(Errc::kLocked, "lock file", EWOULDBLOCK);
   }
 
   Result<std::pair<int64_t, int64_t>> space(const std::string& path) override {

@@ -144,16 +144,18 @@ TEST_CASE("posix: a lock excludes, and is excluded by, both Java's kind and that
   for (const bool java : {true, false}) {
     CAPTURE(java);
     const FileDescriptor other(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+    int command = F_SETLK;
     const auto other_locks = [&] {
       struct flock whole{};
       whole.l_type = F_WRLCK;
-      return (java ? ::fcntl(other.get(), F_SETLK, &whole) : ::flock(other.get(), LOCK_EX | LOCK_NB)) == 0;
+      return (java ? ::fcntl(other.get(), command, &whole) : ::flock(other.get(), LOCK_EX | LOCK_NB)) == 0;
     };
     auto held = posix_fs().lock(path);
     REQUIRE(held.has_value());
     REQUIRE(posix_fs().read_file(path).has_value());  // closing it would release a classic fcntl lock
     CHECK_FALSE(other_locks());
     held->reset();
+    command = F_OFD_SETLK;  // in one process, lock() would release a classic lock when it closes the file
     REQUIRE(other_locks());
     held = posix_fs().lock(path);
     REQUIRE_FALSE(held.has_value());

@@ -1,5 +1,6 @@
 // Tests that a running broker leaves alone the files that it has neither loaded nor written.
 #include <filesystem>
+#include <thread>
 
 #include "storage/file_error.h"
 #include "storage/kafka/meta_properties.h"
@@ -128,6 +129,22 @@ TEST_CASE("real files: a broker changes nothing on a disk that is mounted over i
   m->shutdown();
   std::filesystem::rename(dir, disk);
   CHECK(tree_contents(disk) == before);
+}
+
+TEST_CASE("real files: a lock is not taken on a file that its previous owner has deleted") {
+  const TempDir temp;
+  const std::string path = temp.path + "/.lock";
+  auto previous = posix_fs().lock(path).value();
+  std::thread stopping([&] {
+    std::this_thread::sleep_for(ms(30));  // the other lock() is probably waiting by then
+    std::filesystem::remove(path);
+    previous.reset();
+  });
+  auto lock = posix_fs().lock(path);
+  stopping.join();
+  if (!lock) lock = posix_fs().lock(path);  // a busy machine has delayed the thread beyond the wait
+  CHECK(lock);
+  CHECK(std::filesystem::exists(path));
 }
 
 TEST_CASE("real files: every operation fails in a locked directory that has been replaced") {
