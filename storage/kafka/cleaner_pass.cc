@@ -5,6 +5,7 @@
 
 #include "core/base/check.h"
 #include "core/base/planted_bugs.h"
+#include "storage/file_error.h"
 #include "storage/kafka/names.h"
 
 namespace kz::storage {
@@ -70,6 +71,10 @@ Status CleaningPass::for_each_batch(Segment& segment, int64_t position, Each eac
     if (!read && read.error().code == Errc::kNotFound &&
         log_->local().segments().report_unreadable(segment, next, read.error()))
       return fail(Errc::kCorrupt, "the file was deleted", scan.position());
+    if (!read && is_replaced(read.error())) {
+      log_->local().segments().report_unreadable(segment, next, read.error());
+      return fail(Errc::kCorrupt, "the file was replaced", scan.position());
+    }
     if (!read) return std::unexpected(read.error());
     const auto& batch = *read;
     if (!batch) return fail(Errc::kCorrupt, "incomplete batch", scan.position());

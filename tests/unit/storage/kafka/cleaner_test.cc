@@ -187,6 +187,18 @@ TEST_CASE("a corrupt log is marked uncleanable with a single warning") {
   CHECK(warnings[0].starts_with("Marking log t-0 in /a as uncleanable until the broker restarts: "));
 }
 
+TEST_CASE("a segment that was emptied by hand makes its log uncleanable, and leaves the directory online") {
+  CleanerFixture f;
+  f.start();
+  f.write(40);
+  f.disk.open_files().close_idle(SIZE_MAX);
+  f.disk.put("/a/t-0/" + segment_file_name(f.log->segments().view().segments[2]->base(), kLogSuffix), "");
+  const int64_t size = f.log->size_bytes();
+  f.cleaner->wake_workers();
+  CHECK(f.log->size_bytes() == size);
+  CHECK(f.failures.empty());
+}
+
 TEST_CASE("truncation and deletion update the cleaner checkpoint") {
   CleanerFixture f;
   f.start();
