@@ -146,6 +146,11 @@ Result<std::shared_ptr<PartitionLog>> LogManager::get_or_create(const TopicParti
       if (!created) {
         const auto left = fs_.stat(directory->path() + "/" + partition_directory(tp));
         *left_nothing = !left && left.error().code == Errc::kNotFound;
+        if (created.error().code == Errc::kExists) {
+          // The next attempt must meet the same files, and not create an empty log beside them.
+          MutexLock lock(mutex_);
+          preferred_dirs_[tp] = directory->path();
+        }
         return std::unexpected(created.error());
       }
       MutexLock lock(mutex_);

@@ -35,6 +35,8 @@ TEST_CASE("a log is not created over segments that appeared after the startup") 
     CHECK(!m->get_or_create({"t", 0}, {}, kId, true));
     CHECK(f.disk.list("/a/t-0")->size() == 1);
     CHECK(f.disk.contents(segment_in("/a/t-0", base)) == content);
+    make(*m, {"u", 0});  // /b is the emptier directory now
+    CHECK(!m->get_or_create({"t", 0}, {}, kId, true));
     CHECK(!f.disk.present("/b/t-0"));
     CHECK(f.failed.empty());
   }
