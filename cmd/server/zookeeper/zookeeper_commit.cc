@@ -1,10 +1,11 @@
 #include "cmd/server/zookeeper/zookeeper_commit.h"
 
-#include "core/base/error_text.h"
-
 #include <algorithm>
 #include <chrono>
 #include <cstring>
+
+#include "core/base/error_text.h"
+#include "storage/file_error.h"
 
 namespace kz::server {
 namespace {
@@ -176,8 +177,8 @@ void GroupCommit::finished(const WriteResult& outcome, size_t roll_at, Zxid last
   if (stopped_) return;
   if (!outcome.status) {
     stopped_ = true;
-    on_failed_(fmt::format("cannot write the transaction log in {}: {}", data_dir_.log_dir(),
-                           error_text(outcome.status.error())));
+    on_failed_(
+        storage::explain("cannot write the transaction log in " + data_dir_.log_dir(), outcome.status.error()).text());
     return;
   }
   on_durable_(last);
