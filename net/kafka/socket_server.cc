@@ -45,22 +45,22 @@ void SocketServer::Impl::accepted(int fd, const Address& peer, const PortPtr& po
 void SocketServer::Impl::start_handshake(KafkaWorker& worker, int fd, const Address& peer,
                                          const KafkaListenOptions& options, const PortPtr& port) {
   if (!options.tls) return adopt(worker, {fd, nullptr}, peer, options);
-  if (!worker.handshakes) worker.handshakes = std::make_unique<TlsHandshakes>(worker.reactor);
+  TlsHandshakes& handshakes = worker.handshakes.try_emplace(options.name, worker.reactor).first->second;
   const size_t budget_bytes = options.unauthenticated_bytes_max;
-  worker.handshakes->set_memory_limit(budget_bytes == 0 ? SIZE_MAX : budget_bytes / in_use);
+  handshakes.set_memory_limit(budget_bytes == 0 ? SIZE_MAX : budget_bytes / in_use);
+  handshakes.set_stall_timeout(options.handshake_stall);
 
   // A Java consumer advances its handshake only inside poll(), so it may pause for as long as an idle connection.
   constexpr int64_t kNeverMs = INT32_MAX;
-  worker.handshakes->set_timeout(ms(options.idle_ms < 0 ? kNeverMs : std::min(options.idle_ms, kNeverMs)));
-  worker.handshakes->start(fd, options.tls, {peer, {}},
-                           [this, &worker, peer, options, port](Result<SecuredSocket> socket) {
-                             if (socket && port->open) return adopt(worker, std::move(*socket), peer, options);
-                             if (socket) {
-                               socket->tls.reset();
-                               FileDescriptor(socket->fd).reset();
-                             }
-                             release_slot(peer.ip(), options.name);
-                           });
+  handshakes.set_timeout(ms(options.idle_ms < 0 ? kNeverMs : std::min(options.idle_ms, kNeverMs)));
+  handshakes.start(fd, options.tls, {peer, {}}, [this, &worker, peer, options, port](Result<SecuredSocket> socket) {
+    if (socket && port->open) return adopt(worker, std::move(*socket), peer, options);
+    if (socket) {
+      socket->tls.reset();
+      FileDescriptor(socket->fd).reset();
+    }
+    release_slot(peer.ip(), options.name);
+  });
 }
 
 // Releases a connection's slot in the quota. Thread-safe.
@@ -170,7 +170,7 @@ SocketServer::~SocketServer() { close(); }
 void SocketServer::Impl::close_all(const std::string& listener) {
   for (const auto& worker : workers) {
     worker->reactor.run_sync([&] {
-      if (listener.empty()) worker->handshakes.reset();
+      if (listener.empty()) worker->handshakes.clear();
       std::vector<std::shared_ptr<KafkaConnection>> all;
       for (const auto& [id, c] : worker->open) {
         if (listener.empty() || c->info().listener == listener) all.push_back(c);

@@ -2,6 +2,7 @@
 #pragma once
 #include <array>
 #include <atomic>
+#include <map>
 #include <memory>
 #include <string>
 #include <unordered_map>
@@ -20,7 +21,8 @@ struct KafkaWorker {
   explicit KafkaWorker(Reactor& r) : reactor(r) {}
   Reactor& reactor;
   std::unordered_map<ConnId, std::shared_ptr<KafkaConnection>> open;
-  std::unique_ptr<TlsHandshakes> handshakes;  // created for the first TLS connection
+  // By listener, so that clients cannot use up the budget of the one that the brokers use.
+  std::map<std::string, TlsHandshakes> handshakes;
   bool sweeping = false;
 };
 

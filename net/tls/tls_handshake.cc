@@ -25,11 +25,11 @@
 namespace kz::net {
 namespace {
 
-// How long a client may take for its part of a handshake while others wait. That part is one round trip.
-constexpr Duration kHandshakeStallTimeout = ms(5000);
 // How long a handshake waits for the check of its store files. Then it uses the stores that were loaded last.
 constexpr Duration kStoreCheckTimeout = ms(1000);
 constexpr std::byte kHandshakeRecord{0x16};
+// How much of a ClientHello is awaited in the socket's buffer. Real ones have 2 KiB at most.
+constexpr size_t kHelloBytesMax = 16 << 10;
 // A fatal protocol_version alert. It lets a plaintext client detect that the port requires TLS.
 constexpr std::string_view kProtocolVersionAlert("\x15\x03\x03\x00\x02\x02\x46", 7);
 constexpr Duration kFailureLogInterval = ms(60'000);
@@ -38,6 +38,35 @@ constexpr size_t kFailureLogLinesMax = 100;  // log lines per interval
 const log::Logger& handshake_log() {
   static const log::Logger l("TlsHandshake");
   return l;
+}
+
+// Returns how many bytes the stream must have before more can be said about its first handshake message, or before that
+// message is complete. The result is at most input.size() if it is complete, or if another kind of record interrupts
+// it. Records are type:1 version:2 length:2 payload, and their payloads form messages of type:1 length:3 body (RFC
+// 8446).
+size_t client_hello_end(Bytes input) {
+  constexpr size_t kRecordHeader = 5, kMessageHeader = 4;
+  const auto byte_at = [&](size_t position) { return std::to_integer<size_t>(input[position]); };
+  size_t payload_bytes = 0, body_bytes = 0;
+  for (size_t at = 0;;) {
+    if (input.size() < at + kRecordHeader) return at + kRecordHeader;
+    if (input[at] != kHandshakeRecord) return at;
+    const size_t end = at + kRecordHeader + (byte_at(at + 3) << 8 | byte_at(at + 4));
+    if (input.size() < end) return end;
+
+    // Even the header of the message may be spread over several records.
+    for (at += kRecordHeader; at < end && payload_bytes < kMessageHeader; ++at) {
+      if (payload_bytes++ > 0) body_bytes = body_bytes << 8 | byte_at(at);
+    }
+    payload_bytes += end - std::exchange(at, end);
+    if (payload_bytes >= kMessageHeader + body_bytes) return end;
+  }
+}
+
+// The socket is not reported as readable until it has this many bytes, is full, or has been closed.
+void set_low_water_mark(int fd, size_t bytes) {
+  const int value = static_cast<int>(bytes);
+  ::setsockopt(fd, SOL_SOCKET, SO_RCVLOWAT, &value, sizeof value);
 }
 
 bool matches_host(const TlsConfig& config, X509* certificate, const std::string& host) {
@@ -69,18 +98,13 @@ struct TlsHandshakes::Attempt : std::enable_shared_from_this<Attempt> {
   std::optional<Watch> watch;
   std::optional<FileJob> store_check;
   std::unique_ptr<TlsTransport> tls;  // null on a server until the peer has begun TLS and has been admitted
-  TimePoint running_since;            // its key in running_
+  TimePoint deadline;
+  size_t peeked_bytes = 0;  // of the ClientHello
+  TimePoint running_since;  // its key in running_
   bool has_stepped = false;
   TimerId timer = 0;
   Mutex mutex;
   bool finished KZ_GUARDED_BY(mutex) = false;  // a lookup must not post to a destroyed reactor
-
-  // The time that a busy server takes to read the client's input is not a stall by the client.
-  void restart_stall_time(std::set<std::pair<TimePoint, uint64_t>>& running, TimePoint now) {
-    if (running.erase({running_since, id}) == 0) return;
-    running_since = now;
-    running.emplace(now, id);
-  }
 };
 
 TlsHandshakes::~TlsHandshakes() {
@@ -127,14 +151,16 @@ void TlsHandshakes::begin(Attempt& attempt, std::shared_ptr<const TlsContext> co
     const std::string& host = attempt.peer.host;
     if (host.find('.') != std::string::npos && parse_numeric(host, 0).empty()) attempt.tls->set_server_name(host);
   }
-  const bool detecting = !client && config.allow_plaintext;
-  attempt.timer = reactor_.after(detecting ? config.context->settings().detection_timeout : timeout_,
-                                 [this, id = attempt.id, detecting] {
-                                   attempts_.at(id)->timer = 0;
-                                   // A peer that sends nothing is treated as plaintext, as in
-                                   // UnifiedServerSocket.detectMode.
-                                   end(id, detecting ? Status() : fail(Errc::kTimeout, "TLS handshake"));
-                                 });
+  attempt.deadline = reactor_.now().mono + timeout_;
+  if (!client && config.allow_plaintext) {
+    // A peer that sends nothing is treated as plaintext, as in UnifiedServerSocket.detectMode.
+    attempt.timer = reactor_.after(config.context->settings().detection_timeout, [this, id = attempt.id] {
+      attempts_.at(id)->timer = 0;
+      end(id, {});
+    });
+  } else {
+    arm_timeout(attempt);
+  }
   attempt.watch->arm_read(client ? Watch::When::kNow : Watch::When::kReadable);
 }
 
@@ -146,26 +172,37 @@ void TlsHandshakes::evict() {
       fail(Errc::kDisconnected, "evicted"));
 }
 
+// Looks at a client's first bytes without reading them, until it has sent a whole ClientHello or something else.
 void TlsHandshakes::detect(Attempt& attempt) {
-  std::byte first{};
+  std::array<std::byte, kHelloBytesMax> input{};
   const int fd = attempt.watch->fd();
-  const ssize_t n = ::recv(fd, &first, 1, MSG_PEEK);
+  const ssize_t n = ::recv(fd, input.data(), input.size(), MSG_PEEK);
   if (n < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR)) return attempt.watch->arm_read();
-  if (n != 1 || first != kHandshakeRecord) {
+  if (n <= 0 || input[0] != kHandshakeRecord) {
     // This includes the end of the stream, which the plaintext connection then handles.
     if (attempt.config.allow_plaintext) return end(attempt.id, {});
-    if (n != 1) return end(attempt.id, fail(Errc::kDisconnected, "end of stream"));
+    if (n <= 0) return end(attempt.id, fail(Errc::kDisconnected, "end of stream"));
     (void)::send(fd, kProtocolVersionAlert.data(), kProtocolVersionAlert.size(), MSG_NOSIGNAL);
     return end(attempt.id, fail(kTlsRejected, kNoTls));
   }
-  restart_timeout(attempt);
+  if (attempt.peeked_bytes == 0) arm_timeout(attempt);  // instead of the one for the detection
+
+  // An event without new bytes means that no more can come: the buffer is full, or the client has closed the
+  // connection. OpenSSL then deals with what is there.
+  const auto received = static_cast<size_t>(n);
+  const size_t needed = std::min(client_hello_end(Bytes(input).first(received)), kHelloBytesMax);
+  const bool awaits_more = received < needed && received > attempt.peeked_bytes;
+  if (awaits_more || attempt.peeked_bytes > 0) set_low_water_mark(fd, awaits_more ? needed : 1);
+  attempt.peeked_bytes = received;
+  if (awaits_more) return attempt.watch->arm_read();
+
   waiting_[client_network(attempt.peer.address.ip())].insert(attempt.id);
   admit_waiting();
 }
 
-void TlsHandshakes::restart_timeout(Attempt& attempt) {
+void TlsHandshakes::arm_timeout(Attempt& attempt) {
   reactor_.cancel(attempt.timer);
-  attempt.timer = reactor_.after(timeout_, [this, id = attempt.id] {
+  attempt.timer = reactor_.at(attempt.deadline, [this, id = attempt.id] {
     attempts_.at(id)->timer = 0;
     end(id, fail(Errc::kTimeout, "TLS handshake"));
   });
@@ -185,12 +222,11 @@ void TlsHandshakes::admit_waiting() {
     attempt.running_since = now;
     running_.emplace(now, attempt.id);
     attempt.tls = std::make_unique<TlsTransport>(*attempt.config.context, attempt.watch->fd());
-    restart_timeout(attempt);
     attempt.watch->arm_read(Watch::When::kNow);
   }
   if (waiting_.empty() || stall_timer_ != 0) return;
 
-  stall_timer_ = reactor_.at(running_.begin()->first + kHandshakeStallTimeout, [this] { close_stalled(); });
+  stall_timer_ = reactor_.at(running_.begin()->first + stall_timeout_, [this] { close_stalled(); });
   if (!wait_warning_.is_due(now)) return;
   handshake_log().warn(
       "New TLS handshakes wait for memory, among them one from {}: {} are in progress on this thread. If this "
@@ -200,13 +236,12 @@ void TlsHandshakes::admit_waiting() {
 
 // Each handshake that ends here admits a waiting one.
 void TlsHandshakes::close_stalled() {
-  while (!waiting_.empty() && reactor_.now().mono - running_.begin()->first >= kHandshakeStallTimeout) {
-    Attempt& oldest = *attempts_.at(running_.begin()->second);
-    if (std::byte next{}; ::recv(oldest.watch->fd(), &next, 1, MSG_PEEK) > 0) {
-      oldest.restart_stall_time(running_, reactor_.now().mono);
-    } else {
-      end(oldest.id, fail(kTlsRejected, "it has stalled while other handshakes wait for memory"));
-    }
+  while (!waiting_.empty() && reactor_.now().mono - running_.begin()->first >= stall_timeout_) {
+    // The rest of its handshake may be waiting for this thread, so it gets one more step.
+    const auto oldest = *running_.begin();
+    step(oldest.second);
+    if (running_.contains(oldest))
+      end(oldest.second, fail(kTlsRejected, "it has stalled while other handshakes wait for memory"));
   }
   stall_timer_ = 0;
   admit_waiting();
@@ -225,7 +260,13 @@ void TlsHandshakes::step(uint64_t id) {
   const auto attempt = attempts_.at(id);
   if (!attempt->tls) return detect(*attempt);
   const auto done = attempt->tls->handshake();
-  if (!std::exchange(attempt->has_stepped, true)) attempt->restart_stall_time(running_, reactor_.clock());
+
+  // The time that a busy server takes for its own first message does not count against the client.
+  if (!std::exchange(attempt->has_stepped, true) && running_.erase({attempt->running_since, id}) > 0) {
+    attempt->running_since = reactor_.clock();
+    running_.emplace(attempt->running_since, id);
+  }
+
   if (!done) {
     const bool client = attempt->config.context->side() == TlsSide::kClient;
     if (client && done.error().code == Errc::kDisconnected) {
@@ -233,7 +274,11 @@ void TlsHandshakes::step(uint64_t id) {
     }
     return end(id, std::unexpected(done.error()));
   }
-  if (*done == TlsTransport::Step::kDone) return verify_hostname(*attempt);
+  if (*done == TlsTransport::Step::kDone) {
+    leave_budget(*attempt);  // the reverse lookup may take long
+    admit_waiting();
+    return verify_hostname(*attempt);
+  }
   attempt->watch->arm_read(*done == TlsTransport::Step::kWaitsToRead ? Watch::When::kReadable : Watch::When::kWritable);
 }
 
