@@ -180,10 +180,9 @@ Error error_of_connect(int e) {
     case ENETUNREACH:
     case ENETDOWN:
     case EADDRNOTAVAIL:
-      return {Errc::kUnreachable, "connect", e};
-    case EACCES:
+    case EACCES:  // a firewall's rule, which may change. kPermission would count as a failed authentication.
     case EPERM:
-      return {Errc::kPermission, "connecting is not permitted", e};
+      return {Errc::kUnreachable, "connect", e};
     case ECONNRESET:
       return {Errc::kDisconnected, "connect", e};
     default:

@@ -4,6 +4,7 @@
 
 #include "core/base/error_text.h"
 #include "core/base/file_descriptor.h"
+#include "core/ports/net.h"
 #include "net/connect_errors.h"
 #include "net/linger.h"
 #include "net/lookup.h"
@@ -123,7 +124,7 @@ std::string stream_error_text(const Error& why) {
       // Reason codes from this offset up are alerts that the peer sent, such as "tlsv1 alert unknown ca".
       return (why.detail >= SSL_AD_REASON_OFFSET ? "rejected by the peer: " : "") + std::string(why.what);
     default:
-      return error_text(why);
+      return why.what == kClosedInTlsHandshake ? why.what : error_text(why);
   }
 }
 

@@ -369,7 +369,8 @@ int status(const Script& script) {
     }
   }
   if (address->secure) {
-    if (tls && response.error().code == net::kTlsRejected) hint(response.error().what);
+    if (tls && (response.error().code == net::kTlsRejected || response.error().what == kClosedInTlsHandshake))
+      hint(response.error().what);
     out(" \n"
         "Note: We used secureClientPort ({}) to establish connection, but we failed. The 'status'\n"
         "  command establishes a client connection to the server to execute diagnostic commands. Please make sure you\n"

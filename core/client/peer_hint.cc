@@ -1,5 +1,6 @@
 #include "core/client/peer_hint.h"
 
+#include "core/ports/net.h"
 #include "core/text/escape.h"
 
 namespace kz::client {
@@ -38,7 +39,7 @@ std::string peer_hint(PeerKind kind, const std::string& host_port, std::string_v
 }
 
 std::string zookeeper_peer_hint(const std::string& host_port, const Error& why, std::string_view first_bytes) {
-  if (why.code == Errc::kPermission) return host_port + ": " + why.what;
+  if (why.code == Errc::kPermission || why.what == kClosedInTlsHandshake) return host_port + ": " + why.what;
   if (why.code == Errc::kResolve)
     return host_port + ": this name does not resolve; check its spelling, DNS and /etc/hosts";
   if (why.code == Errc::kRefused) return host_port + ": connection refused; no server listens there";

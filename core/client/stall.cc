@@ -71,6 +71,10 @@ void explain_connections(std::span<const ConnectionState> states, BrokerId broke
   } else if (why.code == Errc::kPermission) {
     set_cause(out, fmt::format("the connection to {} failed: {}", at, why.what),
               "check the ssl.* and sasl.* settings of this client", never_worked);
+  } else if (why.what == kClosedInTlsHandshake) {
+    set_cause(out, fmt::format("the connection to {} failed: {}", at, why.what),
+              "if that listener does not use TLS, correct security.protocol; otherwise see the broker's log",
+              never_worked);
   } else if (shown.stage == Stage::kConnecting && why.code != Errc::kDisconnected) {
     set_cause(out,
               fmt::format("cannot connect to {}: {}", at, why.code == Errc::kTimeout ? "no response" : error_text(why)),

@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "core/base/executor.h"
@@ -17,6 +18,10 @@
 namespace kz {
 
 // ---- outgoing connections (clients, the broker's ZooKeeper session) ----
+
+// The `what` of kDisconnected if the connection ended before its TLS handshake did. A plaintext port causes that, but
+// so does a proxy whose server is down, so it is no failed authentication.
+inline constexpr std::string_view kClosedInTlsHandshake = "the peer closed the connection during the TLS handshake";
 
 // Receives the events of an outgoing connection, on the executor that opened it. on_closed() is the last call.
 class ConnectionHandler {

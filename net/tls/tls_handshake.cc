@@ -16,6 +16,7 @@
 #include "core/base/largest_holder.h"
 #include "core/base/log.h"
 #include "core/base/mutex.h"
+#include "core/ports/net.h"
 #include "core/tls/certificate_rules.h"
 #include "net/file_job.h"
 #include "net/socket.h"
@@ -269,9 +270,8 @@ void TlsHandshakes::step(uint64_t id) {
 
   if (!done) {
     const bool client = attempt->config.context->side() == TlsSide::kClient;
-    if (client && done.error().code == Errc::kDisconnected) {
-      return end(id, fail(kTlsRejected, "the peer closed the connection during the TLS handshake"));
-    }
+    if (client && done.error().code == Errc::kDisconnected)
+      return end(id, fail(Errc::kDisconnected, kClosedInTlsHandshake.data()));
     return end(id, std::unexpected(done.error()));
   }
   if (*done == TlsTransport::Step::kDone) {

@@ -94,8 +94,6 @@ std::string rejection_hint(const client::Rejection& rejection) {
   if (rejection.exception.ends_with("IllegalSaslStateException"))
     return "this listener does not use SASL; use the port of a SASL listener, or remove security.protocol";
   if (rejection.message.ends_with("mechanism GSSAPI")) return "the broker's log has the reason";
-  if (rejection.message.contains("closed the connection during the TLS handshake"))
-    return "`kz doctor HOST:PORT` shows whether the port uses TLS; if it does, the broker's log has the reason";
   return rejection.exception.ends_with("SslAuthenticationException")
              ? "check security.protocol, ssl.truststore.location and ssl.keystore.location in the client's properties"
              : "check sasl.mechanism and the credentials in sasl.jaas.config in the client's properties";

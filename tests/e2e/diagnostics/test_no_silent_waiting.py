@@ -186,6 +186,14 @@ def test_wrong_certificate(kz, tmp_path):
         assert_cause(run_all(kz, tmp_path, address, KAFKA_COMMANDS, properties), "SSL handshake failed")
 
 
+def test_connection_that_is_closed_in_the_tls_handshake(kz, tmp_path, dev):
+    """A plaintext port does that, and so does a proxy while its broker restarts. The tools therefore keep trying."""
+    properties = secured.client_file(tmp_path / "ssl", "SSL", certs.Authority(tmp_path / "ca")).read_text()
+    results = run_all(kz, tmp_path, dev.bootstrap, KAFKA_COMMANDS, properties)
+    assert_cause(results, "if that listener does not use TLS, correct security.protocol")
+    assert "failed authentication" not in str(results)
+
+
 SASL = (
     "sasl.enabled.mechanisms=PLAIN\nlistener.name.sasl_plaintext.plain.sasl.jaas.config="
     'org.apache.kafka.common.security.plain.PlainLoginModule required user_eve="secret";\n'

@@ -299,12 +299,10 @@ TEST_CASE("a learner does not retry after a failed TLS handshake with the leader
   LearnerLinkOptions learner, leader;
   learner.give_up = net::test::kNever;
   learner.tls = net::test::quorum_tls(ca.issue("learner", net::test::kHere), ca.trust());
-  for (const bool plain : {true, false}) {
-    if (!plain) leader.tls = net::test::quorum_tls(other.issue("leader", net::test::kHere), ca.trust());
-    LearnerLinkFixture f(leader, learner);
-    f.listen();
-    f.connect();
-    CHECK(f.until([&] { return f.learner->unreachable == 1; }));
-    f.on([&] { CHECK(f.learner->open.empty()); });
-  }
+  leader.tls = net::test::quorum_tls(other.issue("leader", net::test::kHere), ca.trust());
+  LearnerLinkFixture f(leader, learner);
+  f.listen();
+  f.connect();
+  CHECK(f.until([&] { return f.learner->unreachable == 1; }));
+  f.on([&] { CHECK(f.learner->open.empty()); });
 }
