@@ -37,6 +37,7 @@ struct TcpConnector::Impl : std::enable_shared_from_this<TcpConnector::Impl> {
     size_t reported = 0;  // the index of the address that has the most informative error
 
     void address_failed(const Error& error) {
+      skip_address(host, addresses[next - 1]);
       if (errors.add(error)) reported = next - 1;
     }
   };
@@ -44,6 +45,12 @@ struct TcpConnector::Impl : std::enable_shared_from_this<TcpConnector::Impl> {
     std::unique_ptr<Attempt> attempt;
     std::shared_ptr<OutConnection> connection;
     std::string peer;
+    std::string host;
+    std::optional<Address> address;  // the last one that was tried
+
+    void skip_current_address() const {
+      if (address) skip_address(host, *address);
+    }
   };
 
   void resolve_then_connect(ConnId id, Attempt& attempt);
@@ -79,7 +86,10 @@ class OutConnection final : public Connection {
   }
   void on_closed(Error why, std::string first_bytes) override {
     const auto connector = connector_.lock();
-    if (!connector || connector->open.erase(id()) == 0) return;
+    if (!connector) return;
+    const auto closed = connector->open.extract(id());
+    if (!closed) return;
+    closed.mapped().skip_current_address();
     if (why.code == Errc::kIo) why.code = Errc::kDisconnected;
     handler_.on_closed(id(), why, std::move(first_bytes));
   }
@@ -118,6 +128,7 @@ void TcpConnector::Impl::connect_next(ConnId id) {
   Attempt& attempt = *it->second.attempt;
   while (attempt.next < attempt.addresses.size()) {
     const Address& address = attempt.addresses[attempt.next++];
+    it->second.address = address;
     FileDescriptor fd(::socket(address.storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
     if (!fd) {
       attempt.address_failed({Errc::kIo, "socket", errno});
@@ -240,7 +251,7 @@ ConnId TcpConnector::open(const std::string& host, uint16_t port, ConnectionHand
   const ConnId id = next_conn_id();
   Impl::Open& o = impl_->open[id];
   o.attempt = std::make_unique<Impl::Attempt>();
-  o.attempt->host = host;
+  o.host = o.attempt->host = host;
   o.attempt->port = port;
   o.attempt->handler = &handler;
   o.attempt->frame_max = frame_max;
@@ -260,6 +271,11 @@ void TcpConnector::close(ConnId conn) {
   const auto connection = it->second.connection;
   impl_->open.erase(it);
   if (connection) connection->close();
+}
+
+void TcpConnector::abort(ConnId conn) {
+  if (const auto it = impl_->open.find(conn); it != impl_->open.end()) it->second.skip_current_address();
+  close(conn);
 }
 
 void TcpConnector::set_tls(TlsConfig tls) { impl_->options.tls = std::move(tls); }

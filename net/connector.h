@@ -30,6 +30,7 @@ class TcpConnector final : public Connector {
   ConnId open(const std::string& host, uint16_t port, ConnectionHandler& handler, size_t frame_max) override;
   void send(ConnId conn, Chain body) override;
   void close(ConnId conn) override;
+  void abort(ConnId conn) override;
   std::string peer(ConnId conn) const override;
   bool resolving(ConnId conn) const override;
   // Applies only to connections that are opened later.

@@ -142,6 +142,7 @@ struct Dial::Attempt : std::enable_shared_from_this<Dial::Attempt> {
   void stop();
   void resolved(Result<std::vector<Address>> found);
   void next_address();
+  void skip_current_address();
   void on_connect_done();
   void complete(Result<std::shared_ptr<Stream>> result);
 
@@ -179,7 +180,9 @@ void Dial::Attempt::resolved(Result<std::vector<Address>> found) {
   next_address();
 }
 
+// Called at the start, and whenever an address has failed.
 void Dial::Attempt::next_address() {
+  skip_current_address();
   while (address < addresses.size()) {
     const Address& a = addresses[address++];
     FileDescriptor fd(::socket(a.storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
@@ -257,7 +260,12 @@ void Dial::Attempt::complete(Result<std::shared_ptr<Stream>> result) {
   callback(std::move(result));
 }
 
+void Dial::Attempt::skip_current_address() {
+  if (address > 0) skip_address(target.host, addresses[address - 1]);
+}
+
 void Dial::Attempt::stop() {
+  if (done) skip_current_address();  // the caller's time has run out, or another target was faster
   lookup.cancel();
   done = nullptr;
   reactor.cancel(std::exchange(timer, 0));

@@ -408,7 +408,7 @@ void BrokerConnections::on_closed(ConnId conn, Error why, std::string first_byte
 }
 
 void BrokerConnections::drop(Node& n, Error why, std::string first_bytes, std::optional<Rejection> rejection) {
-  connector_.close(n.conn);
+  connector_.abort(n.conn);
   handle_connection_loss(n, why, std::move(first_bytes), std::move(rejection));
 }
 

@@ -48,6 +48,9 @@ class Connector {
   virtual void send(ConnId conn, Chain body) = 0;
   // Closes the connection without calling on_closed(). Discards the bytes that the kernel has not taken yet.
   virtual void close(ConnId conn) = 0;
+  // Like close(), for a server that has failed. If its name has several addresses, the next connection begins with
+  // another, as it does after on_closed().
+  virtual void abort(ConnId conn) { close(conn); }
   // The peer's address as the Java client prints it ("host/ip:port"), available after name resolution.
   virtual std::string peer(ConnId conn) const = 0;
   // True until the lookup of the host name has ended.

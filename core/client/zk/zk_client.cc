@@ -244,7 +244,7 @@ void ZkClient::on_closed(ConnId conn, Error why, std::string first_bytes) {
 void ZkClient::lost(const char* why, bool response_too_large) {
   const bool was_connected = session_.connected();
   const bool was_up = std::exchange(tcp_up_, false);
-  if (conn_ != 0) connector_.close(std::exchange(conn_, 0));
+  if (conn_ != 0) connector_.abort(std::exchange(conn_, 0));
   attempt_deadline_ = TimePoint::max();
   if (was_connected) {
     log_.info("connection to {} lost ({}), session 0x{:x} is kept for {} ms", server(), why,
@@ -320,7 +320,7 @@ void ZkClient::run(ZkSession::Output out) {
   using SessionEvent = ZkSession::SessionEvent;
   if (happened == SessionEvent::kClosed) return finish_close(std::move(out));
   if (happened == SessionEvent::kExpired || happened == SessionEvent::kAuthFailed) {
-    if (conn_ != 0) connector_.close(std::exchange(conn_, 0));
+    if (conn_ != 0) connector_.abort(std::exchange(conn_, 0));
     tcp_up_ = false;
     started_ = false;
     executor_.cancel(std::exchange(timer_, 0));

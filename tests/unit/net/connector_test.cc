@@ -5,6 +5,7 @@
 
 #include <vector>
 
+#include "net/lookup.h"
 #include "net/socket.h"
 #include "net/zk/server_connections.h"
 #include "tests/unit/net/socket_client.h"
@@ -109,6 +110,35 @@ TEST_CASE("the connector connects by address or name, exchanges frames and forma
     CHECK_FALSE(client.closed);
     f.reactor.run_sync([&] { CHECK(f.connector->peer(id).empty()); });
   }
+}
+
+TEST_CASE("after a server has failed, the next connection begins with another address of its name") {
+  ConnectorFixture f;
+  f.reactor.run_sync([&] {
+    ZkListenOptions options;
+    options.host = "127.0.0.2";
+    options.port = f.port;
+    REQUIRE(f.server->listen(options));
+  });
+  set_resolver([](const std::string&, uint16_t port) -> Result<std::vector<Address>> {
+    return std::vector{parse_numeric("127.0.0.1", port).at(0), parse_numeric("127.0.0.2", port).at(0)};
+  });
+
+  std::string used;
+  for (const std::string_view end : {"close", "abort", "close", "bye", "close"}) {
+    Client client;
+    const ConnId id = f.open("two.test", f.port, client);
+    REQUIRE(f.until([&] { return client.connected; }));
+    f.reactor.run_sync([&] {
+      used += f.connector->peer(id).contains("127.0.0.1") ? "1" : "2";
+      if (end == "close") f.connector->close(id);
+      if (end == "abort") f.connector->abort(id);
+    });
+    f.send(id, end);
+    REQUIRE(f.until([&] { return end != "bye" || client.closed; }));
+  }
+  set_resolver(nullptr);
+  CHECK(used == "11221");
 }
 
 TEST_CASE("a refused connection, a failed lookup and a disconnect have different error codes") {
