@@ -72,8 +72,11 @@ void ZkContinuity::read(Watches watches, std::move_only_function<void(Reading)> 
   // Responses arrive in order, so this one is the last.
   client_.get(zkpath::kClusterId, {},
               [found, is_known, d = std::move(done)](KeeperCode code, const std::optional<std::string>& data,
-                                                     const zk::Stat&) mutable {
-                if (is_known(code)) found->cluster_id = zkdata::decode_cluster_id(data.value_or("")).value_or("");
+                                                     const zk::Stat& stat) mutable {
+                if (is_known(code)) {
+                  found->cluster_id = zkdata::decode_cluster_id(data.value_or("")).value_or("");
+                  found->counts[zkpath::kClusterId] = {stat.czxid, change_count(stat)};
+                }
                 d(std::move(*found));
               });
 }
@@ -127,9 +130,13 @@ Fallible<void> ZkContinuity::check_cluster(const Reading& found) const {
   if (found.cluster_id.value_or(cluster_id_) != cluster_id_)
     return std::unexpected(wrong_cluster_in_zookeeper(*found.cluster_id, cluster_id_));
 
-  // A cluster that was built again under its old id has only new znodes, of which none counts as older.
-  const auto now = found.counts.find(zkpath::kBrokerIds), seen = counts_.find(zkpath::kBrokerIds);
-  if (now != found.counts.end() && seen != counts_.end() && now->second.czxid != seen->second.czxid)
+  // A cluster that was built again under its old id has only new znodes, of which none counts as older. One new znode
+  // is only an operator's repair.
+  const auto is_new = [&](std::string_view path) {
+    const auto now = found.counts.find(path), seen = counts_.find(path);
+    return now != found.counts.end() && seen != counts_.end() && now->second.czxid != seen->second.czxid;
+  };
+  if (is_new(zkpath::kClusterId) && is_new(zkpath::kBrokerIds))
     return std::unexpected(wrong_cluster_in_zookeeper({}, cluster_id_));
   return {};
 }

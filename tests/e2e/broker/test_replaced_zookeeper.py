@@ -94,8 +94,9 @@ def test_a_backup_that_lacks_only_an_assignment_is_older(kz, tmp_path, zookeeper
         cluster.close()
 
 
+@pytest.mark.parametrize("path", ["/admin/delete_topics", "/brokers/ids"])
 @pytest.mark.parametrize("verbs", [["deleteall"], ["deleteall", "create"]], ids=" and ".join)
-def test_a_znode_that_an_operator_has_deleted_is_no_sign_of_older_data(kz, tmp_path, zookeeper, verbs):
+def test_a_znode_that_an_operator_has_deleted_is_no_sign_of_older_data(kz, tmp_path, zookeeper, verbs, path):
     cluster = start_broker(kz, tmp_path, zookeeper)
     (broker,) = cluster.brokers
     try:
@@ -105,7 +106,7 @@ def test_a_znode_that_an_operator_has_deleted_is_no_sign_of_older_data(kz, tmp_p
 
         broker.process.kill(signal.SIGSTOP)  # so that it first learns of the change from the check
         for verb in verbs:
-            kzlib.run(kz, "zk-cli", "-server", zookeeper.address, verb, "/admin/delete_topics", check=0)
+            kzlib.run(kz, "zk-cli", "-server", zookeeper.address, verb, path, check=0)
         zookeeper.stop()
         broker.process.kill(signal.SIGCONT)
         zookeeper.start()
