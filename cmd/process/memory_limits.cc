@@ -96,6 +96,7 @@ BrokerMemory divide_memory(int64_t available, size_t network_threads) {
   out.frames = available / 8;
   out.retained = bytes / 8;
   out.unauthenticated = std::min(bytes / 32, size_t{64} << 20);
+  out.handshakes = bytes / 32;
   // Handling a request takes up to five times the weight of its entries.
   out.requests.client_requests = bytes / 16;
   out.requests.inter_broker_requests = bytes / 8;

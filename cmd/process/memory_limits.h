@@ -20,6 +20,7 @@ struct BrokerMemory {
   int64_t frames = 0;          // KafkaListenOptions::process_bytes_max, unless queued.max.request.bytes is set
   size_t retained = 0;         // KafkaListenOptions::retained_bytes_max
   size_t unauthenticated = 0;  // KafkaListenOptions::unauthenticated_bytes_max
+  size_t handshakes = 0;       // KafkaListenOptions::handshake_bytes_max
   size_t producers = 0;        // the producer state of all logs
   broker::RequestLimits requests;
   size_t workers = 1;  // threads for expensive decompression: each may need a few times requests.rewritten_batch

@@ -46,9 +46,8 @@ void SocketServer::Impl::start_handshake(KafkaWorker& worker, int fd, const Addr
                                          const KafkaListenOptions& options, const PortPtr& port) {
   if (!options.tls) return adopt(worker, {fd, nullptr}, peer, options);
   TlsHandshakes& handshakes = worker.handshakes.try_emplace(options.name, worker.reactor).first->second;
-  const size_t budget_bytes = options.unauthenticated_bytes_max;
+  const size_t budget_bytes = options.handshake_bytes_max;
   handshakes.set_memory_limit(budget_bytes == 0 ? SIZE_MAX : budget_bytes / in_use);
-  handshakes.set_stall_timeout(options.handshake_stall);
 
   // A Java consumer advances its handshake only inside poll(), so it may pause for as long as an idle connection.
   constexpr int64_t kNeverMs = INT32_MAX;

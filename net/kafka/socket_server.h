@@ -31,9 +31,9 @@ struct KafkaListenOptions {
   int64_t idle_ms = 600000;               // connections.max.idle.ms; negative: never
   int64_t process_bytes_max = 0;          // queued.max.request.bytes: request bytes in memory; 0 = no limit
   size_t retained_bytes_max = 0;          // unread responses and parked requests (RetainedMemory); 0 = no limit
-  size_t unauthenticated_bytes_max = 0;   // for its TLS handshakes, and before SASL completes; 0 = no limit
+  size_t unauthenticated_bytes_max = 0;   // for connections before SASL completes; 0 = no limit
+  size_t handshake_bytes_max = 0;         // for the TLS handshakes of this listener; 0 = no limit
   int64_t stall_ms = 10000;               // time allowed per eighth of a request while others wait for memory
-  Duration handshake_stall = TlsHandshakes::kDefaultStallTimeout;
 };
 
 // The way of one response from its handler to the socket.

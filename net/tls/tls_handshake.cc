@@ -21,16 +21,21 @@
 #include "net/file_job.h"
 #include "net/socket.h"
 #include "net/tls/tls_reload.h"
+#include "net/transport.h"
 #include "net/watch.h"
 
 namespace kz::net {
 namespace {
 
+// How long a client may take for its part of a handshake while others wait. That part is one round trip, but a JVM may
+// have hundreds to do. With a shorter time, such a client is closed, connects again and never gets through.
+constexpr Duration kHandshakeStallTimeout = ms(5000);
+constexpr Duration kWaitingHangUpPoll = ms(1000);
 // How long a handshake waits for the check of its store files. Then it uses the stores that were loaded last.
 constexpr Duration kStoreCheckTimeout = ms(1000);
 constexpr std::byte kHandshakeRecord{0x16};
-// How much of a ClientHello is awaited in the socket's buffer. Real ones have 2 KiB at most.
-constexpr size_t kHelloBytesMax = 16 << 10;
+// Java's limit for a handshake message. A real ClientHello has about 2 KiB.
+constexpr size_t kHelloBytesMax = 32 << 10;
 // A fatal protocol_version alert. It lets a plaintext client detect that the port requires TLS.
 constexpr std::string_view kProtocolVersionAlert("\x15\x03\x03\x00\x02\x02\x46", 7);
 constexpr Duration kFailureLogInterval = ms(60'000);
@@ -41,17 +46,16 @@ const log::Logger& handshake_log() {
   return l;
 }
 
-// Returns how many bytes the stream must have before more can be said about its first handshake message, or before that
-// message is complete. The result is at most input.size() if it is complete, or if another kind of record interrupts
-// it. Records are type:1 version:2 length:2 payload, and their payloads form messages of type:1 length:3 body (RFC
-// 8446).
-size_t client_hello_end(Bytes input) {
+// Returns the length of the records that carry the first handshake message. If `input` is too short to tell, returns a
+// larger length that it needs first. Returns nullopt if another kind of record interrupts the message.
+// Records are type:1 version:2 length:2 payload, and their payloads form messages of type:1 length:3 body (RFC 8446).
+std::optional<size_t> client_hello_end(Bytes input) {
   constexpr size_t kRecordHeader = 5, kMessageHeader = 4;
   const auto byte_at = [&](size_t position) { return std::to_integer<size_t>(input[position]); };
   size_t payload_bytes = 0, body_bytes = 0;
   for (size_t at = 0;;) {
     if (input.size() < at + kRecordHeader) return at + kRecordHeader;
-    if (input[at] != kHandshakeRecord) return at;
+    if (input[at] != kHandshakeRecord) return std::nullopt;
     const size_t end = at + kRecordHeader + (byte_at(at + 3) << 8 | byte_at(at + 4));
     if (input.size() < end) return end;
 
@@ -104,6 +108,7 @@ struct TlsHandshakes::Attempt : std::enable_shared_from_this<Attempt> {
   TimePoint running_since;  // its key in running_
   bool has_stepped = false;
   TimerId timer = 0;
+  TimerId hang_up_timer = 0;  // set while it waits
   Mutex mutex;
   bool finished KZ_GUARDED_BY(mutex) = false;  // a lookup must not post to a destroyed reactor
 };
@@ -114,6 +119,7 @@ TlsHandshakes::~TlsHandshakes() {
     MutexLock lock(attempt->mutex);
     attempt->finished = true;
     reactor_.cancel(attempt->timer);
+    reactor_.cancel(attempt->hang_up_timer);
     attempt->store_check.reset();
     attempt->watch.reset();
   }
@@ -188,10 +194,12 @@ void TlsHandshakes::detect(Attempt& attempt) {
   }
   if (attempt.peeked_bytes == 0) arm_timeout(attempt);  // instead of the one for the detection
 
+  const auto received = static_cast<size_t>(n);
+  const size_t needed = client_hello_end(Bytes(input).first(received)).value_or(SIZE_MAX);
+  if (needed > kHelloBytesMax) return end(attempt.id, fail(kTlsRejected, "its ClientHello is malformed or too large"));
+
   // An event without new bytes means that no more can come: the buffer is full, or the client has closed the
   // connection. OpenSSL then deals with what is there.
-  const auto received = static_cast<size_t>(n);
-  const size_t needed = std::min(client_hello_end(Bytes(input).first(received)), kHelloBytesMax);
   const bool awaits_more = received < needed && received > attempt.peeked_bytes;
   if (awaits_more || attempt.peeked_bytes > 0) set_low_water_mark(fd, awaits_more ? needed : 1);
   attempt.peeked_bytes = received;
@@ -199,6 +207,17 @@ void TlsHandshakes::detect(Attempt& attempt) {
 
   waiting_[client_network(attempt.peer.address.ip())].insert(attempt.id);
   admit_waiting();
+  if (!attempt.tls) await_hang_up(attempt);
+}
+
+// During a flood, an attempt may never get its turn, and must not keep a socket that the client has given up. This
+// polls, because the unread ClientHello hides the end of the stream from readiness events.
+void TlsHandshakes::await_hang_up(Attempt& attempt) {
+  attempt.hang_up_timer = reactor_.after(kWaitingHangUpPoll, [this, &attempt] {
+    attempt.hang_up_timer = 0;
+    if (!PlainTransport(attempt.watch->fd(), false).hung_up()) return await_hang_up(attempt);
+    end(attempt.id, fail(Errc::kDisconnected, "end of stream"));
+  });
 }
 
 void TlsHandshakes::arm_timeout(Attempt& attempt) {
@@ -227,7 +246,7 @@ void TlsHandshakes::admit_waiting() {
   }
   if (waiting_.empty() || stall_timer_ != 0) return;
 
-  stall_timer_ = reactor_.at(running_.begin()->first + stall_timeout_, [this] { close_stalled(); });
+  stall_timer_ = reactor_.at(running_.begin()->first + kHandshakeStallTimeout, [this] { close_stalled(); });
   if (!wait_warning_.is_due(now)) return;
   handshake_log().warn(
       "New TLS handshakes wait for memory, among them one from {}: {} are in progress on this thread. If this "
@@ -237,7 +256,7 @@ void TlsHandshakes::admit_waiting() {
 
 // Each handshake that ends here admits a waiting one.
 void TlsHandshakes::close_stalled() {
-  while (!waiting_.empty() && reactor_.now().mono - running_.begin()->first >= stall_timeout_) {
+  while (!waiting_.empty() && reactor_.now().mono - running_.begin()->first >= kHandshakeStallTimeout) {
     // The rest of its handshake may be waiting for this thread, so it gets one more step.
     const auto oldest = *running_.begin();
     step(oldest.second);
@@ -251,6 +270,7 @@ void TlsHandshakes::close_stalled() {
 // Removes the attempt from running_ or waiting_, if it is in one of them.
 void TlsHandshakes::leave_budget(Attempt& attempt) {
   if (running_.erase({attempt.running_since, attempt.id}) > 0 || waiting_.empty()) return;
+  reactor_.cancel(std::exchange(attempt.hang_up_timer, 0));
   const auto network = waiting_.find(client_network(attempt.peer.address.ip()));
   if (network == waiting_.end()) return;
   network->second.erase(attempt.id);

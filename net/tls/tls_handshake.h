@@ -1,7 +1,7 @@
 // TlsHandshakes runs TLS handshakes, including hostname verification, on connected client or server sockets. With port
 // unification, the first byte selects TLS or plaintext. Use it only on the reactor's thread.
 // The handshakes of a server have a memory budget. A client needs none of it until its whole ClientHello is in the
-// socket's buffer. Beyond the budget, new clients wait, and a handshake that has run for a second is closed for them.
+// socket's buffer. Beyond the budget, new clients wait, and a handshake that has run for 5 s is closed for them.
 // Source: UnifiedServerSocket.java, NettyServerCnxnFactory.DualModeSslHandler, ZKTrustManager.java @ 3.8.0.
 #pragma once
 #include <algorithm>
@@ -47,9 +47,6 @@ class TlsHandshakes {
   // 128 KiB and a third more, as soon as it has the header. Its state and its record buffers take the rest.
   static constexpr size_t kHandshakeBytes = 256 << 10;
   static constexpr size_t kDefaultBudgetBytes = 64 << 20;
-  // How long a client may take for its part of a handshake while others wait. That part is one round trip. To keep the
-  // budget full, an attacker must begin a budget's worth of handshakes in each such period.
-  static constexpr Duration kDefaultStallTimeout = ms(1000);
 
   explicit TlsHandshakes(Reactor& reactor) : reactor_(reactor) {}
   ~TlsHandshakes();  // aborts the handshakes in progress without calling their callbacks
@@ -66,7 +63,6 @@ class TlsHandshakes {
   void set_memory_limit(size_t bytes) { running_max_ = std::max<size_t>(bytes / kHandshakeBytes, 1); }
   // Sets how long later handshakes may take while there is memory for all.
   void set_timeout(Duration timeout) { timeout_ = timeout; }
-  void set_stall_timeout(Duration timeout) { stall_timeout_ = timeout; }
 
  private:
   struct Attempt;
@@ -74,6 +70,7 @@ class TlsHandshakes {
   void step(uint64_t id);
   void detect(Attempt& attempt);
   void arm_timeout(Attempt& attempt);
+  void await_hang_up(Attempt& attempt);
   void admit_waiting();
   void close_stalled();
   void leave_budget(Attempt& attempt);
@@ -85,7 +82,6 @@ class TlsHandshakes {
   std::map<uint64_t, std::shared_ptr<Attempt>> attempts_;
   uint64_t last_id_ = 0;
   Duration timeout_ = ms(10000);  // the same as Netty
-  Duration stall_timeout_ = kDefaultStallTimeout;
 
   // A server's attempt is waiting from the end of its ClientHello, and running once it has memory. Attempts wait only
   // while running_ is full.

@@ -275,6 +275,7 @@ Fallible<void> BrokerListeners::bind(const kafka::Endpoint& endpoint, const conf
   listen.process_bytes_max = memory_.frames;
   listen.retained_bytes_max = memory_.retained;
   listen.unauthenticated_bytes_max = memory_.unauthenticated;
+  listen.handshake_bytes_max = memory_.handshakes;
   const auto port = socket_server_.bind(listen);
   if (!port) return failure(bind_failure(endpoint, port.error()));
 

@@ -66,7 +66,7 @@ std::string client_hello() {
 
 KafkaListenOptions with_one_handshake(Authority& ca) {
   KafkaListenOptions options = over_tls(ca);
-  options.unauthenticated_bytes_max = TlsHandshakes::kHandshakeBytes;
+  options.handshake_bytes_max = TlsHandshakes::kHandshakeBytes;
   return options;
 }
 
@@ -88,8 +88,7 @@ bool is_in_handshake(SocketClient& client) {
 TEST_CASE("handshakes beyond the budget wait, and none is closed while they make progress") {
   Authority ca;
   KafkaListenOptions options = over_tls(ca);
-  options.unauthenticated_bytes_max = 1;
-  options.handshake_stall = ms(60'000);  // a busy machine must not make a client stall
+  options.handshake_bytes_max = 1;
   SocketServerFixture f(options);
   std::atomic<int> served = 0;
   {
@@ -99,7 +98,8 @@ TEST_CASE("handshakes beyond the budget wait, and none is closed while they make
   CHECK(served == 10);
 }
 
-TEST_CASE("a stalled handshake is closed when another waits for its memory, whatever it sends") {
+TEST_CASE("a stalled handshake is closed when another waits for its memory, whatever it sends" *
+          doctest::test_suite("slow")) {
   Authority ca;
   SocketServerFixture f(with_one_handshake(ca));
   f.server.set_reactors_in_use(1);
@@ -145,6 +145,29 @@ TEST_CASE("a connection that is closed in its ClientHello is released") {
   REQUIRE(eventually([&] { return f.server.connections() == 1; }));
   client.close();
   CHECK(eventually([&] { return f.server.connections() == 0; }));
+}
+
+TEST_CASE("a connection that can have no whole ClientHello is closed at once") {
+  Authority ca;
+  SocketServerFixture f(over_tls(ca));
+  for (const std::string_view first : {std::string_view("\x16\x03\x01\x00\x00\x17\x03\x03\x00\x20", 10),
+                                       std::string_view("\x16\x03\x01\xff\xff", 5)}) {
+    SocketClient client(f.port);
+    client.write(first);
+    CHECK(client.closed_by_peer());
+  }
+}
+
+TEST_CASE("a waiting connection is released when its client has given up") {
+  Authority ca;
+  SocketServerFixture f(with_one_handshake(ca));
+  f.server.set_reactors_in_use(1);
+  SocketClient stalled(f.port), waiting(f.port);
+  stalled.write(client_hello());
+  REQUIRE(is_in_handshake(stalled));
+  waiting.write(client_hello());
+  ::shutdown(waiting.fd(), SHUT_WR);
+  CHECK(waiting.closed_by_peer());  // without a ServerHello, which it would get in its turn
 }
 
 TEST_CASE("each listener has its own budget for handshakes") {
