@@ -80,7 +80,10 @@ class OutConnection final : public Connection {
         connector_(std::move(connector)) {}
 
  private:
-  void on_frame(Slice frame) override { handler_.on_frame(id(), std::move(frame)); }
+  void on_frame(Slice frame) override {
+    has_responded_ = true;
+    handler_.on_frame(id(), std::move(frame));
+  }
   void on_buffers_changed() override {
     if (!closed() && bytes_to_send() == 0) handler_.on_drained(id());
   }
@@ -89,12 +92,14 @@ class OutConnection final : public Connection {
     if (!connector) return;
     const auto closed = connector->open.extract(id());
     if (!closed) return;
-    closed.mapped().skip_current_address();
+    // A server that has responded gets another attempt, because the next address may be one that drops packets.
+    if (!has_responded_) closed.mapped().skip_current_address();
     if (why.code == Errc::kIo) why.code = Errc::kDisconnected;
     handler_.on_closed(id(), why, std::move(first_bytes));
   }
   ConnectionHandler& handler_;
   std::weak_ptr<TcpConnector::Impl> connector_;
+  bool has_responded_ = false;
 };
 
 }  // namespace

@@ -49,7 +49,7 @@ class Connector {
   // Closes the connection without calling on_closed(). Discards the bytes that the kernel has not taken yet.
   virtual void close(ConnId conn) = 0;
   // Like close(), for a server that has failed. If its name has several addresses, the next connection begins with
-  // another, as it does after on_closed().
+  // another, as it does after a connection that ended before its first frame.
   virtual void abort(ConnId conn) { close(conn); }
   // The peer's address as the Java client prints it ("host/ip:port"), available after name resolution.
   virtual std::string peer(ConnId conn) const = 0;

@@ -320,7 +320,8 @@ void ZkClient::run(ZkSession::Output out) {
   using SessionEvent = ZkSession::SessionEvent;
   if (happened == SessionEvent::kClosed) return finish_close(std::move(out));
   if (happened == SessionEvent::kExpired || happened == SessionEvent::kAuthFailed) {
-    if (conn_ != 0) connector_.abort(std::exchange(conn_, 0));
+    if (conn_ != 0 && happened == SessionEvent::kAuthFailed) connector_.abort(std::exchange(conn_, 0));
+    if (conn_ != 0) connector_.close(std::exchange(conn_, 0));
     tcp_up_ = false;
     started_ = false;
     executor_.cancel(std::exchange(timer_, 0));

@@ -121,11 +121,12 @@ TEST_CASE("after a server has failed, the next connection begins with another ad
     REQUIRE(f.server->listen(options));
   });
   set_resolver([](const std::string&, uint16_t port) -> Result<std::vector<Address>> {
-    return std::vector{parse_numeric("127.0.0.1", port).at(0), parse_numeric("127.0.0.2", port).at(0)};
+    return std::vector{parse_numeric("127.0.0.1", port).at(0), parse_numeric("127.0.0.1", port).at(0),
+                       parse_numeric("127.0.0.2", port).at(0)};
   });
 
   std::string used;
-  for (const std::string_view end : {"close", "abort", "close", "bye", "close"}) {
+  for (const std::string_view end : {"close", "abort", "close", "bye", "respond and bye", "close"}) {
     Client client;
     const ConnId id = f.open("two.test", f.port, client);
     REQUIRE(f.until([&] { return client.connected; }));
@@ -134,11 +135,15 @@ TEST_CASE("after a server has failed, the next connection begins with another ad
       if (end == "close") f.connector->close(id);
       if (end == "abort") f.connector->abort(id);
     });
-    f.send(id, end);
-    REQUIRE(f.until([&] { return end != "bye" || client.closed; }));
+    if (end == "respond and bye") {
+      f.send(id, "hello");
+      REQUIRE(f.until([&] { return !client.frames.empty(); }));
+    }
+    f.send(id, "bye");
+    REQUIRE(f.until([&] { return !end.ends_with("bye") || client.closed; }));
   }
   set_resolver(nullptr);
-  CHECK(used == "11221");
+  CHECK(used == "112211");
 }
 
 TEST_CASE("a refused connection, a failed lookup and a disconnect have different error codes") {
