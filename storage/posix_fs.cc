@@ -193,6 +193,7 @@ bool try_both_locks(int fd, short fcntl_type) {
 }
 
 bool has_path(int fd, const std::string& path) {
+  assert_may_block(path);
   struct stat opened{}, named{};
   return ::fstat(fd, &opened) == 0 && ::stat(path.c_str(), &named) == 0 && opened.st_dev == named.st_dev &&
          opened.st_ino == named.st_ino;
