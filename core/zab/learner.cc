@@ -344,17 +344,19 @@ void Learner::on_snapshot_saved(TimePoint now, Effects& out) {
   flush_before_ack(out);
 }
 
-// Makes all received transactions durable before currentEpoch is written.
+// Makes the transactions received so far durable before currentEpoch is written. Later ones do not delay that, because
+// a busy leader sends more during every sync.
 void Learner::flush_before_ack(Effects& out) {
   enter_phase(Phase::kFlushing);
   std::deque<InFlight> early;
   early.swap(early_);
   for (InFlight& f : early) append(std::move(f.txn), out);
-  if (appended_ <= durable_) write_current_epoch(out);
+  history_end_ = appended_;
+  if (history_end_ <= durable_) write_current_epoch(out);
 }
 
 void Learner::write_current_epoch(Effects& out) {
-  KZ_ASSERT_MSG(early_.empty() && !apply_at_once_ && appended_ <= durable_, "the leader's history is on disk");
+  KZ_ASSERT_MSG(early_.empty() && !apply_at_once_ && history_end_ <= durable_, "the leader's history is on disk");
   enter_phase(Phase::kWritingCurrent);
   out.emplace_back(WriteCurrentEpoch{epoch_});
 }
@@ -376,7 +378,7 @@ void Learner::mark_durable(Zxid zxid, Effects& out) {
 
 void Learner::on_durable(Zxid zxid, TimePoint, Effects& out) {
   mark_durable(zxid, out);
-  if (phase_ == Phase::kFlushing && appended_ <= durable_) write_current_epoch(out);
+  if (phase_ == Phase::kFlushing && history_end_ <= durable_) write_current_epoch(out);
 }
 
 void Learner::acknowledge_leader(Effects& out) {

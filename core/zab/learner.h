@@ -125,6 +125,7 @@ class Learner {
   std::optional<zk::QuorumConfig> leader_config_;  // from NEWLEADER; committed by UPTODATE
   int64_t proposed_config_version_;                // the last reconfiguration in the log; 0: none
   std::deque<Zxid> unacked_;                       // appended, and acknowledged when durable
+  Zxid history_end_ = 0;                           // must be durable before NEWLEADER is acknowledged
   Zxid appended_ = 0;
   Zxid durable_ = 0;
   Zxid last_seen_ = 0;

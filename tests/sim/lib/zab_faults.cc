@@ -24,7 +24,7 @@ std::optional<zk::QuorumConfig> ZabSim::random_config(Node& leader, Zxid zxid) {
   return config;
 }
 
-void ZabSim::client_write() {
+void ZabSim::client_write(double reconfig_share) {
   std::vector<Node*> leaders;
   for (auto& [id, n] : nodes_) {
     if (n->up && !n->paused && n->serving && n->peer->leader() != nullptr && n->peer->leader()->serving())
@@ -34,7 +34,7 @@ void ZabSim::client_write() {
   Node& leader = *leaders[rng_.below(leaders.size())];
   const Zxid zxid = leader.next_zxid;
   Slice payload;
-  if (scenario_.reconfig_share > 0 && rng_.chance(scenario_.reconfig_share)) {
+  if (reconfig_share > 0 && rng_.chance(reconfig_share)) {
     const auto config = random_config(leader, zxid);
     if (!config) return;
     note(leader.id, fmt::format("RECONFIG 0x{:x} voters {}", zxid, fmt::join(config->voters(), ",")));
@@ -142,6 +142,38 @@ void ZabSim::heal() {
   }
 }
 
+void ZabSim::run_next_event() {
+  Event e = events_.top();
+  events_.pop();
+  now_ = e.at;
+  e.run();
+}
+
+// Restarts each server in turn. Proposals arrive during every sync, so a server that waits for an idle log never joins.
+void ZabSim::check_joins_under_load() {
+  note(0, "SLOW DISKS");
+  for (auto& [id, n] : nodes_) n->sync_delay = ms(rng_.between(20, 150));
+  const auto write_until = [this](Duration limit, auto done) {
+    for (const TimePoint end = now_ + limit; !violation_ && now_ < end && !done();) {
+      client_write(0);
+      const TimePoint next_write = now_ + ms(10);
+      while (!events_.empty() && events_.top().at < next_write) run_next_event();
+      now_ = next_write;
+    }
+  };
+  const auto all_serve = [this] {
+    return std::ranges::all_of(nodes_, [](const auto& n) { return n.second->serving; });
+  };
+
+  for (auto& [id, n] : nodes_) {
+    crash(*n);
+    write_until(ms(rng_.between(10, 1000)), [] { return false; });  // it will need DIFF, the log on disk, or SNAP
+    if (!n->up) boot(*n);
+    write_until(ms(10'000), all_serve);
+    if (!all_serve()) return fail(fmt::format("not all servers serve 10 s after server {} restarted under load", id));
+  }
+}
+
 std::optional<std::string> ZabSim::run() {
   for (auto& [id, n] : nodes_) {
     Node* node = n.get();
@@ -152,7 +184,7 @@ std::optional<std::string> ZabSim::run() {
   const TimePoint end = now_ + scenario_.duration;
   std::function<void()> writes = [&] {
     if (now_ >= end) return;
-    client_write();
+    client_write(scenario_.reconfig_share);
     after(std::chrono::microseconds{static_cast<int64_t>(1e6 / scenario_.write_per_second *
                                                          (0.2 + 1.6 * static_cast<double>(rng_.below(1000)) / 1000))},
           writes);
@@ -166,13 +198,7 @@ std::optional<std::string> ZabSim::run() {
   };
   after(ms(1000), writes);
   after(ms(2000), faults);
-  auto turn = [&] {
-    Event e = events_.top();
-    events_.pop();
-    now_ = e.at;
-    e.run();
-  };
-  while (!events_.empty() && !violation_ && events_.top().at < end) turn();
+  while (!events_.empty() && !violation_ && events_.top().at < end) run_next_event();
   if (violation_) return violation_;
 
   note(0, "HEAL");
@@ -189,12 +215,13 @@ std::optional<std::string> ZabSim::run() {
   TimePoint next_write = now_;
   while (!violation_ && now_ < limit && !events_.empty() && !all_have()) {
     if (now_ >= next_write && order_.size() <= before) {
-      client_write();
+      client_write(scenario_.reconfig_share);
       next_write = now_ + ms(200);
     }
-    turn();
+    run_next_event();
   }
   if (!violation_ && !all_have()) fail("no progress within 60 s of healing");
+  if (!violation_) check_joins_under_load();
   return violation_;
 }
 

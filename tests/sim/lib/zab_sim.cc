@@ -166,7 +166,7 @@ void ZabSim::sync_log(Node& node) {
   if (node.syncing || node.unsynced.empty()) return;
   node.syncing = true;
   const size_t count = node.unsynced.size();
-  on_node(node.id, std::chrono::microseconds{rng_.between(100, rng_.chance(0.1) ? 300000 : 2000)},
+  on_node(node.id, node.sync_delay + std::chrono::microseconds{rng_.between(100, rng_.chance(0.1) ? 300000 : 2000)},
           [this, count](Node& n) {
             n.syncing = false;
             if (n.unsynced.size() < count) return;  // truncated meanwhile

@@ -3,7 +3,8 @@
 // simulator checks the invariants of atomic broadcast:
 // - a committed transaction is never lost or changed, and all servers deliver in the same order;
 // - a new leader has every committed transaction, and each epoch has at most one leader;
-// - after healing, all servers deliver a new write within a time limit.
+// - after healing, all servers deliver a new write within a time limit;
+// - a restarted server rejoins within a time limit, although the writes never pause and the disks are slow and unequal.
 #pragma once
 #include <cstdint>
 #include <deque>
@@ -75,10 +76,12 @@ class ZabSim {
   void transmit(uint64_t link, ServerId from, std::function<void(Node&)> arrive);
   void reconnect_network();
   void deliver(Node& node, const zab::LoggedTxn& txn);
-  void client_write();
+  void client_write(double reconfig_share);
   std::optional<zk::QuorumConfig> random_config(Node& leader, Zxid zxid);
   void fault();
   void heal();
+  void run_next_event();
+  void check_joins_under_load();
   bool reachable(ServerId from, ServerId to) const;
   Duration latency();
 

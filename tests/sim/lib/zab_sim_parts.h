@@ -12,6 +12,7 @@ struct ZabSim::Node {
   bool observer = false;
   bool up = false;
   bool paused = false;
+  Duration sync_delay{};                         // added to each sync of the log
   uint64_t life = 0;                             // incremented on each restart
   std::vector<std::function<void(Node&)>> held;  // events deferred while paused
 

@@ -112,6 +112,23 @@ TEST_CASE("NEWLEADER is acknowledged after the log and currentEpoch are durable,
   CHECK(find<DeliverTxn>(out)->txn.zxid == 0x400000002);
 }
 
+TEST_CASE("proposals that follow NEWLEADER do not delay its acknowledgment") {
+  Learner l = learner(5, 5, 0x500000001);
+  Effects out;
+  l.start(kNow, out);
+  l.on_packet(packet(PacketType::kLeaderInfo, make_zxid(5, 0), encode_i32(kProtocolVersion)), kNow, out);
+  l.on_packet(packet(PacketType::kDiff, 0x500000002), kNow, out);
+  l.on_packet(packet(PacketType::kProposal, 0x500000002, Slice::copy_of("history")), kNow, out);
+  l.on_packet(packet(PacketType::kNewLeader, make_zxid(5, 0)), kNow, out);
+  l.on_packet(packet(PacketType::kProposal, 0x500000003, Slice::copy_of("later")), kNow, out);
+  l.on_durable(0x500000002, kNow, out);
+  REQUIRE(find<WriteCurrentEpoch>(out) != nullptr);
+  out.clear();
+  l.on_epoch_written(-1, 5, kNow, out);
+  REQUIRE(out.size() == 2);  // NEWLEADER, and only the durable proposal
+  CHECK(std::get<SendPacket>(out[1]).packet.zxid == 0x500000002);
+}
+
 TEST_CASE("an early proposal ACK commits once the learner acknowledges NEWLEADER") {
   CommittedLog committed;
   LeaderOptions o;
