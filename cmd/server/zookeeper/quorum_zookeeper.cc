@@ -149,8 +149,6 @@ std::expected<void, StartFailure> QuorumZooKeeperServer::open() {
 
   // Connections wait in the listen backlogs until this function has returned.
   KZ_TRY(const auto durable, storage_.recover());
-  // Send the proposals before the reactor blocks on the local disk.
-  db_.commit().before_write([this] { flush_all(); });
   KZ_TRY(auto last_seen, read_last_seen_config());
   quorum_port_ = std::make_unique<QuorumPort>(context_, db_, storage_, driver_, monitor_,
                                               quorum_port_options(config, *tls, *sasl), [this] { schedule_flush(); });

@@ -10,11 +10,6 @@
 namespace kz::server {
 namespace {
 
-// The reactor syncs inline only if that is cheaper than a round trip to the sync thread.
-constexpr Duration kFastDisk = std::chrono::microseconds(300);
-constexpr Duration kSlowSync = ms(1);
-constexpr size_t kInlineRecordsMax = 4;
-constexpr size_t kInlineBytesMax = 16384;
 constexpr Duration kDescriptorRetry = ms(100);  // when the process is out of file descriptors
 
 }  // namespace
@@ -82,7 +77,6 @@ size_t GroupCommit::take_batch() {
 
 void GroupCommit::flush() {
   if (in_flight_ || stopped_ || pending_.empty()) return;
-  if (before_write_) before_write_();
   const size_t roll_at = take_batch();
   flush_started_ = reactor_.now().mono;
   for (const TimePoint since : writing_since_) {
@@ -90,18 +84,7 @@ void GroupCommit::flush() {
   }
   metrics_.add(zk::Basic::kSyncProcessorBatchSize, std::ssize(writing_));
   metrics_.add(zk::Basic::kSyncProcessorQueueSize, std::ssize(pending_));
-  const Zxid last = writing_.back().zxid;
-  size_t bytes = 0;
-  for (const auto& record : writing_) bytes += record.payload.size();
-  const bool small = writing_.size() <= kInlineRecordsMax && bytes <= kInlineBytesMax;
-  if (small && opened_ && roll_at == kNoRoll && recent_ < kFastDisk) {
-    const WriteResult outcome = write(writing_, roll_at);
-    reactor_.refresh_now();
-    finished(outcome, roll_at, last);
-    return;
-  }
-  opened_ = true;
-  write_on_thread(roll_at, last);
+  write_on_thread(roll_at, writing_.back().zxid);
 }
 
 void GroupCommit::write_on_thread(size_t roll_at, Zxid last) {
@@ -163,9 +146,6 @@ void GroupCommit::finished(const WriteResult& outcome, size_t roll_at, Zxid last
   count(outcome);
   last_flush_ = reactor_.now().mono;
 
-  // Cap each sample, so that one slow sync does not move the following batches to the sync thread. A disk that stays
-  // slow still raises the average within a few syncs.
-  recent_ += (std::min<Duration>(outcome.took, 2 * kSlowSync) - recent_) / 16;
   if (outcome.took > warning_threshold_) {
     ++slow_syncs_;
     logger_.warn(

@@ -1,7 +1,6 @@
 // GroupCommit appends and syncs transactions in batches, and reports the highest durable zxid. A batch holds the
-// transactions of one reactor iteration, or of flushDelay. The reactor writes small batches itself if the disk is fast;
-// the sync thread writes all others. A log error is fatal, but a lack of file descriptors is retried.
-// Owned by the server; all calls run on its reactor.
+// transactions of one reactor iteration, or of flushDelay. The sync thread writes it, because any sync can stall. A log
+// error is fatal, but a lack of file descriptors is retried. Owned by the server; all calls run on its reactor.
 #pragma once
 #include <functional>
 #include <string>
@@ -25,8 +24,6 @@ class GroupCommit {
   ~GroupCommit();
 
   void append(storage::zk::LogRecord record);
-  // Sets a hook that runs before each batch is written, which may block the reactor.
-  void before_write(std::function<void()> hook) { before_write_ = std::move(hook); }
   // The next appended record starts a new file.
   void roll() { roll_at_ = pending_.size(); }
   // Writes and syncs all appended records on the calling thread, and closes the log. No callbacks run afterward.
@@ -54,10 +51,8 @@ class GroupCommit {
   zk::Metrics& metrics_;
   std::function<void(Zxid)> on_durable_;
   std::function<void(const std::string&)> on_failed_;
-  std::function<void()> before_write_;
   zk::FlushPolicy policy_;
   Duration warning_threshold_;
-  Duration recent_{};  // moving average of the sync time
   Batch pending_;
   Batch writing_;
   size_t written_ = 0;  // records of writing_ already appended; used by the writing thread
@@ -68,7 +63,6 @@ class GroupCommit {
   bool scheduled_ = false;
   bool in_flight_ = false;
   bool stopped_ = false;
-  bool opened_ = false;  // a log file is open, so a write need not create one
   int64_t slow_syncs_ = 0;
   Lifetime lifetime_;
   log::Logger logger_{"FileTxnLog"};

@@ -1,4 +1,5 @@
-// GroupCommit must not fail, lose or duplicate transactions when file descriptors are exhausted.
+// GroupCommit must not fail, lose or duplicate transactions when file descriptors are exhausted. It must not
+// block the reactor.
 #include "cmd/server/zookeeper/zookeeper_commit.h"
 
 #include <doctest/doctest.h>
@@ -73,6 +74,20 @@ TEST_CASE("opening the transaction log is retried while file descriptors are exh
   CHECK(eventually([&] { return s.durable == 6; }));
   CHECK_FALSE(s.failed);
   CHECK(s.logged() == std::vector<Zxid>{1, 2, 3, 4, 5, 6});
+}
+
+TEST_CASE("the reactor never writes the transaction log, even if the disk has been fast") {
+  Server s;
+  for (Zxid zxid = 1; zxid <= 20; ++zxid) {
+    std::atomic<Zxid> durable_after_flush{-1};
+    s.reactor.run_sync([&] {
+      s.commit->append(s.workload.next());
+      // This task directly follows the flush, and so precedes any result from another thread.
+      s.reactor.post([&] { durable_after_flush = s.durable.load(); });
+    });
+    REQUIRE(eventually([&] { return s.durable == zxid && durable_after_flush >= 0; }));
+    CHECK(durable_after_flush == zxid - 1);
+  }
 }
 
 TEST_CASE("transactions that waited for a file descriptor are written at shutdown") {
