@@ -1,5 +1,7 @@
 #include "net/zk/server_connections.h"
 
+#include <sys/ioctl.h>
+
 #include <map>
 #include <ranges>
 #include <unordered_map>
@@ -24,6 +26,8 @@ const log::Logger& client_port_log() {
 
 // Limits the unsent bytes of one connection (plus one frame), and of all closing connections together.
 constexpr size_t kUnsentBytesMax = 64 << 20;
+constexpr Duration kYieldAfter = ms(2);          // a connection yields after its requests have used this much time
+constexpr Duration kLivenessInterval = ms(100);  // well below any practical session timeout
 
 class ZkConnection;
 
@@ -59,11 +63,24 @@ class ZkConnection final : public Connection {
  public:
   ZkConnection(Reactor& reactor, SecuredSocket socket, ConnId id, ConnectionOptions options,
                std::weak_ptr<ZkServerConnections::Impl> owner)
-      : Connection(reactor, socket.fd, id, options, std::move(socket.tls)), owner_(std::move(owner)) {}
+      : Connection(reactor, socket.fd, id, options, std::move(socket.tls)), owner_(std::move(owner)), fd_(socket.fd) {}
   std::string peer_ip;
   uint16_t peer_port = 0;
   std::string peer_subject;  // of the client's certificate, if it has one
 
+  void send(Chain frames) {
+    fail_if_far_behind();
+    bytes_queued_ += frames.size();
+    send_raw(std::move(frames));
+  }
+
+  void set_paused(bool paused) {
+    paused_by_handler_ = paused;
+    paused ? pause(kOwner) : resume(kOwner);
+    monitor_liveness();
+  }
+
+ private:
   // Pausing a slow client stops its responses but not its watch events, so its output needs a hard limit.
   void fail_if_far_behind() {
     if (bytes_to_send() <= kUnsentBytesMax + frame_max()) return;
@@ -74,26 +91,62 @@ class ZkConnection final : public Connection {
     fail_with({Errc::kTimeout, "the client reads too slowly"});
   }
 
- private:
   void on_frame(Slice frame) override {
     release_frames();  // the handler does its own accounting from here on
     Reader header(frame.bytes());
     header.i32();  // the xid
     const bool audited = zk::audited(static_cast<zk::OpCode>(header.i32()));
+    const TimePoint began = reactor().clock();
     if (const auto owner = owner_.lock()) owner->handler.on_frame(id(), std::move(frame));
-    wait_for_audit_log(audited);
+    time_used_ += reactor().clock() - began;
+    if (time_used_ < kYieldAfter) return wait_for_audit_log(audited);
+    time_used_ = {};
+    yield({}, audited);
   }
 
-  void wait_for_audit_log(bool audited) {
-    if (closed() || !AuditBacklog::delays_client(audited)) return resume(kYield);
+  // Lets the quorum's traffic, the timers and the other clients run before the next frame.
+  void yield(Duration delay, bool audited) {
     pause(kYield);
-    if (const auto owner = owner_.lock(); owner && owner->audit_warning.is_due(reactor().now().mono)) {
-      client_port_log().warn("Not reading from /{}:{} until the audit lines are written", peer_ip, peer_port);
-    }
-    reactor().after(AuditBacklog::kRetryInterval, [weak = weak_from_this(), audited] {
+    reactor().after(delay, [weak = weak_from_this(), audited] {
       if (const auto self = weak.lock()) static_cast<ZkConnection&>(*self).wait_for_audit_log(audited);
     });
   }
+
+  void wait_for_audit_log(bool audited) {
+    waits_for_audit_log_ = !closed() && AuditBacklog::delays_client(audited);
+    if (!waits_for_audit_log_) return resume(kYield);
+    if (const auto owner = owner_.lock(); owner && owner->audit_warning.is_due(reactor().now().mono)) {
+      client_port_log().warn("Not reading from /{}:{} until the audit lines are written", peer_ip, peer_port);
+    }
+    yield(AuditBacklog::kRetryInterval, audited);
+    monitor_liveness();
+  }
+
+  void on_buffers_changed() override { monitor_liveness(); }
+
+  // Pings are not read during a pause, so the socket must show whether the client is alive. Output counts only from a
+  // moment at which the socket was full, because until then the kernel also accepts it for a frozen client.
+  void monitor_liveness() {
+    const bool socket_full = bytes_to_send() > 0;
+    if (closed() || !(socket_full || paused_by_handler_ || waits_for_audit_log_)) return;
+    if (std::exchange(monitoring_, true)) return;
+    reactor().after(kLivenessInterval, [weak = weak_from_this(), sent = socket_full ? bytes_sent() : INT64_MAX] {
+      if (const auto self = weak.lock()) static_cast<ZkConnection&>(*self).check_liveness(sent);
+    });
+  }
+
+  void check_liveness(int64_t sent_before) {
+    monitoring_ = false;
+    const auto owner = owner_.lock();
+    if (!owner || closed() || !owner->find(id())) return;
+    int unread = 0;
+    if (::ioctl(fd_, FIONREAD, &unread) != 0) unread = 0;
+    const bool has_sent = std::exchange(bytes_unread_, unread) != unread;
+    if (has_sent || bytes_sent() > sent_before) owner->handler.on_alive(id());
+    monitor_liveness();
+  }
+
+  int64_t bytes_sent() const { return static_cast<int64_t>(bytes_queued_) - static_cast<int64_t>(bytes_to_send()); }
 
   void on_starved() override {
     const auto owner = owner_.lock();
@@ -125,6 +178,11 @@ class ZkConnection final : public Connection {
   }
 
   std::weak_ptr<ZkServerConnections::Impl> owner_;
+  const int fd_;             // valid until closed()
+  Duration time_used_{};     // by its requests since it last yielded
+  size_t bytes_queued_ = 0;  // all output so far
+  int bytes_unread_ = 0;     // in the socket, at the last check_liveness()
+  bool paused_by_handler_ = false, waits_for_audit_log_ = false, monitoring_ = false;
 };
 
 }  // namespace
@@ -273,10 +331,7 @@ void ZkServerConnections::announce_connections() {
 }
 
 void ZkServerConnections::send(ConnId conn, Chain frames) {
-  const auto c = impl_->find(conn);
-  if (!c) return;
-  c->fail_if_far_behind();
-  c->send_raw(std::move(frames));
+  if (const auto c = impl_->find(conn)) c->send(std::move(frames));
 }
 
 void ZkServerConnections::send_text_and_close(ConnId conn, std::string text) {
@@ -298,11 +353,11 @@ void ZkServerConnections::close_after_send(ConnId conn) {
 }
 
 void ZkServerConnections::pause(ConnId conn) {
-  if (const auto c = impl_->find(conn)) c->pause(Connection::kOwner);
+  if (const auto c = impl_->find(conn)) c->set_paused(true);
 }
 
 void ZkServerConnections::resume(ConnId conn) {
-  if (const auto c = impl_->find(conn)) c->resume(Connection::kOwner);
+  if (const auto c = impl_->find(conn)) c->set_paused(false);
 }
 
 ZkConnectionCounts ZkServerConnections::take_counts() { return std::exchange(impl_->counts, {}); }

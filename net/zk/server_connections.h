@@ -28,6 +28,8 @@ class ZkConnectionHandler {
   virtual void on_four_letter(ConnId conn, const std::string& word, const std::string& args) = 0;
   // Receives a complete frame without its length prefix. The first frame is the connect request.
   virtual void on_frame(ConnId conn, Slice frame) = 0;
+  // Called while reading may be paused, if the client has sent more or has read some of its queued output.
+  virtual void on_alive(ConnId) {}
   // Called when the peer disconnects, sends an invalid length, or the connection fails. Not called after close().
   virtual void on_closed(ConnId conn, Error why) = 0;
 };

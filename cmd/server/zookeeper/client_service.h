@@ -69,6 +69,7 @@ class ClientService final : public net::ZkConnectionHandler {
   void on_secured(ConnId conn, const std::string& subject) override;
   void on_four_letter(ConnId conn, const std::string& word, const std::string& args) override;
   void on_frame(ConnId conn, Slice frame) override;
+  void on_alive(ConnId conn) override { step(&zk::Pipeline::on_alive, conn); }
   void on_closed(ConnId conn, Error why) override;
 
   std::expected<void, StartFailure> bind();

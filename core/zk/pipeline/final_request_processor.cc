@@ -556,6 +556,8 @@ void FinalRequestProcessor::expect_response(ServerCnxn& c, OpCode op, Reader& r,
 // writes. Those writes are not in the tree yet and may enlarge the response. `c.round.written` is the size of the
 // connection's writes since it was last idle, and `written_max` that of the largest. The result is 0 for a malformed
 // request, and for responses so small that the caller's own allowance covers them.
+// The waiting reads run in one step, so the estimate must also bound their time. A read that visits more nodes than it
+// returns is therefore charged for those nodes.
 size_t FinalRequestProcessor::estimate_response_bytes(ServerCnxn& c, OpCode op, Reader& r, Effects& out) {
   switch (op) {
     case OpCode::kGetData:
@@ -582,7 +584,10 @@ size_t FinalRequestProcessor::estimate_response_bytes(ServerCnxn& c, OpCode op, 
       // These requests are rare and have no side effects, so run them to measure the response.
       scratch_.clear();
       read(c, op, r, out);
-      return scratch_.size() + c.round.written;
+      return scratch_.size() + c.round.written +
+             (op == OpCode::kGetEphemerals ? kResponseOverheadBytes * database_.tree.ephemeral_count() : 0);
+    case OpCode::kGetAllChildrenNumber:
+      return 4 * database_.tree.node_count() + c.round.written;
     default:
       return 0;
   }

@@ -117,6 +117,11 @@ void Pipeline::on_frame(ConnId conn, Slice frame, Now now, Effects& out) {
   release_throttled(now, out);
 }
 
+void Pipeline::on_alive(ConnId conn, Now now, Effects&) {
+  ServerCnxn* c = cnxns_.find(conn);
+  if (c && c->state == ServerCnxn::State::kOpen && touch_session(*c, now)) c->touched = now.mono;
+}
+
 void Pipeline::on_gssapi_step(ConnId conn, sasl::GssapiStep step, Now now, Effects& out) {
   ServerCnxn* c = cnxns_.find(conn);
   if (!c || !c->gssapi_xid) return;
@@ -146,7 +151,8 @@ void Pipeline::request(ServerCnxn& c, const Slice& frame, Now now, Effects& out)
   }
 
   const auto op = static_cast<OpCode>(header.type);
-  if (op == OpCode::kAuth || op == OpCode::kSasl) sessions_.touch(c.session, c.timeout_ms, now);
+  const bool throttled = throttler_.must_throttle();
+  if (op == OpCode::kAuth || op == OpCode::kSasl || throttled) touch_session(c, now);
   if (op == OpCode::kAuth) return authentication_.on_auth_packet(c, header, r, out);
   if (op == OpCode::kSasl) return authentication_.on_sasl_packet(c, header, r, out);
 
@@ -175,7 +181,6 @@ void Pipeline::request(ServerCnxn& c, const Slice& frame, Now now, Effects& out)
 
   // A request has to wait if the server is throttling, or if it is a read behind a write of its connection. The size of
   // its response is reserved now, so that a client cannot queue an unlimited amount of output.
-  const bool throttled = throttler_.must_throttle();
   if (throttled || (kind == OpKind::kRead && !c.queue.empty())) final_.expect_response(c, op, r, out);
   if (throttled) return throttler_.hold(c, std::move(held));
   process(c, held, now, out);
@@ -189,13 +194,10 @@ void Pipeline::process(ServerCnxn& c, const ThrottledRequest& held, Now now, Eff
   const RequestHeader& header = held.header;
   const auto op = static_cast<OpCode>(header.type);
   // The session has expired. The connection is closed when the closeSession transaction is applied.
-  if (!sessions_.touch(c.session, c.timeout_ms, now)) return;
+  if (!touch_session(c, now)) return;
 
   if (broadcast_.assigns_zxids()) metrics_.add(Counter::kPrepProcessorRequestQueued);
   const bool local = sessions_.is_local(c.session);
-  // A learner reports its active sessions to the leader (take_touched), because only the leader expires global
-  // sessions.
-  if (!broadcast_.assigns_zxids() && !local) touched_[c.session] = c.timeout_ms;
 
   if (op == OpCode::kPing) {
     return final_.reply_without_body(c, {kXidPing, header.type}, KeeperCode::kOk, held.received, now, out);
@@ -481,6 +483,14 @@ void Pipeline::on_synced(SessionId session, int32_t cxid, Now now, Effects& out)
 }
 
 // ---- sessions ----
+
+bool Pipeline::touch_session(const ServerCnxn& c, Now now) {
+  if (!sessions_.touch(c.session, c.timeout_ms, now)) return false;
+  // A learner reports its active sessions to the leader (take_touched), because only the leader expires global
+  // sessions.
+  if (!broadcast_.assigns_zxids() && !sessions_.is_local(c.session)) touched_[c.session] = c.timeout_ms;
+  return true;
+}
 
 // Handles the first frame of a connection. A session id of 0 asks for a new session, and any other id resumes one.
 // Where this function closes the connection without a response, the client can try another server.

@@ -48,6 +48,8 @@ class Pipeline {
   void on_four_letter(ConnId conn, std::string_view word, const ServerEnvironment& environment, Now now, Effects& out);
   // Reports the result of a step of the connection's GssapiExchange.
   void on_gssapi_step(ConnId conn, sasl::GssapiStep step, Now now, Effects& out);
+  // Reports that the client is active although its frames are not being read. This counts as a ping.
+  void on_alive(ConnId conn, Now now, Effects& out);
   // Reports that a connection was closed. Its session remains valid until it expires.
   void on_closed(ConnId conn, Now now, Effects& out);
 
@@ -117,6 +119,7 @@ class Pipeline {
   // ---- sessions ----
   // What the connect response tells the client about its session.
   enum class SessionValidity : uint8_t { kExpired, kValid };
+  bool touch_session(const ServerCnxn& c, Now now);  // returns false if the session has expired
   void connect(ServerCnxn& c, const Slice& frame, Now now, Effects& out);
   void resume_session(ServerCnxn& c, const ConnectRequest& request, Now now, Effects& out);
   void await_earlier_writes(ServerCnxn& c, Effects& out);

@@ -392,6 +392,36 @@ TEST_CASE("closeSession fits in a quorum packet even with very long ephemeral pa
   CHECK(s.code(s.client(), OpCode::kExists, PathRequest{path + 'c', false}) == KeeperCode::kNoNode);
 }
 
+TEST_CASE("a connection is paused while its pending reads would visit many nodes for small responses") {
+  Server s;
+  const ConnId c = s.client();
+  for (int i = 0; i < 3000; ++i) s.call(c, OpCode::kCreate, create("/n" + std::to_string(i), "", 1));
+  s.auto_durable = false;
+  for (const OpCode op : {OpCode::kGetAllChildrenNumber, OpCode::kGetEphemerals}) {
+    s.request(c, 0, OpCode::kCreate, create("/pending"));
+    for (int32_t xid = 1; xid < 500 && !s.inbox[c].paused; ++xid) s.request(c, xid, op, PathOnly{"/pending"});
+    CHECK(s.inbox[c].paused);
+    s.sync();
+    CHECK_FALSE(s.inbox[c].paused);
+  }
+}
+
+TEST_CASE("a session stays alive while its client is active but its requests are not read or are throttled") {
+  Server s("request_throttle_max_requests=1\n");
+  const ConnId unread = s.client(4000), throttled = s.client(4000), silent = s.client(4000);
+  s.auto_durable = false;
+  s.request(throttled, 1, OpCode::kCreate, create("/slow"));
+  for (int second = 0; second < 20; ++second) {
+    s.run([&](Effects& out) { s.pipeline->on_alive(unread, s.now, out); });
+    s.request(throttled, kXidPing, OpCode::kPing);
+    s.advance(1000);
+  }
+  s.sync();
+  CHECK_FALSE(s.inbox[unread].closed);
+  CHECK_FALSE(s.inbox[throttled].closed);
+  CHECK(s.inbox[silent].closed);
+}
+
 TEST_CASE("a connection is paused while its pending reads would return megabytes") {
   for (const char* settings : {"", "request_throttle_max_requests=1\n"}) {
     Server s(settings);

@@ -3,6 +3,7 @@
 
 #include <doctest/doctest.h>
 
+#include <atomic>
 #include <vector>
 
 #include "tests/unit/net/socket_client.h"
@@ -43,6 +44,12 @@ struct ZkEchoServer final : ZkConnectionHandler {
     if (frame.text() == "bye") {
       server->send(c, Chain(Slice::copy_of(framed(frame.text()))));
       server->close_after_send(c);
+    } else if (frame.text() == "slow") {
+      std::this_thread::sleep_for(ms(3));
+      events.emplace_back("slow");
+      reactor.post([this] { events.emplace_back("other work"); });
+    } else if (frame.text() == "flood") {
+      server->send(c, Chain(Slice::copy_of(std::string(40 << 20, 'x'))));
     } else if (frame.text() == "stop") {
       server->pause(c);
       paused = c;
@@ -50,6 +57,7 @@ struct ZkEchoServer final : ZkConnectionHandler {
       server->send(c, Chain(Slice::copy_of(framed(frame.text()))));
     }
   }
+  void on_alive(ConnId) override { ++signs_of_life; }
   void on_closed(ConnId, Error why) override { events.push_back(std::string("closed ") + errc_text(why.code)); }
   std::vector<std::string> log() {
     std::vector<std::string> copy;
@@ -61,6 +69,7 @@ struct ZkEchoServer final : ZkConnectionHandler {
   std::unique_ptr<ZkServerConnections> server;
   uint16_t port = 0;
   ConnId paused = 0;
+  std::atomic<int> signs_of_life{0};
   std::vector<std::string> events;
 };
 
@@ -177,4 +186,36 @@ TEST_CASE("a large frame waits until the memory reserved by another is released"
   CHECK(first.read_frame() == body);
   CHECK(second.read_frame() == body);
   writer.join();
+}
+
+TEST_CASE("slow pipelined requests yield to other work") {
+  ZkEchoServer s;
+  SocketClient client(s.port);
+  client.write(framed("slow") + framed("slow") + framed("done"));
+  CHECK(client.read_frame() == "done");
+  CHECK(s.log() == std::vector<std::string>{"accept 127.0.0.1", "slow", "other work", "slow", "other work"});
+}
+
+TEST_CASE("a client that is not being read is alive if it sends or reads") {
+  ZkEchoServer s;
+  SocketClient client(s.port, 65536);
+  SUBCASE("it sends during a pause") {
+    client.write(framed("stop"));
+    REQUIRE(eventually([&] {
+      bool paused = false;
+      s.reactor.run_sync([&] { paused = s.paused != 0; });
+      return paused;
+    }));
+    for (int pings = 1; pings <= 2; ++pings) {
+      client.write(framed("ping"));
+      CHECK(eventually([&] { return s.signs_of_life == pings; }));
+    }
+    CHECK_FALSE(client.readable(250));
+    CHECK(s.signs_of_life == 2);
+  }
+  SUBCASE("it reads a backlog") {
+    client.write(framed("flood"));
+    client.read(20 << 20);
+    CHECK(eventually([&] { return s.signs_of_life > 0; }));
+  }
 }
