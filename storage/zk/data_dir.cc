@@ -197,15 +197,14 @@ DataDirResult<bool> DataDir::read_newest_snapshot(kz::zk::Database& database, Re
   DataDirResult<void> all_read;
   for (auto it = files->rbegin(); it != files->rend() && tried < kSnapshotsTried; ++it) {
     const std::string path = snapshot_dir_ + "/" + it->name;
-    const auto skip_snapshot = [&](const Error& error) -> DataDirResult<void> {
-      if (is_corruption(error)) return {};
+    const auto skip_snapshot = [&](const Error& error) {
+      if (is_corruption(error)) return;
       all_read = data_failure(error, "Snapshot {} cannot be read: {}. Make it readable, or restore it from a backup",
                               path, error_text(error));
-      return begins_epoch(it->zxid) ? all_read : DataDirResult<void>();
     };
 
     const auto complete = looks_complete(fs_, path);
-    if (!complete) KZ_RETURN_IF_ERROR(skip_snapshot(complete.error()));
+    if (!complete) skip_snapshot(complete.error());
     unreadable_.insert(it->zxid);
     if (!complete || !*complete) {
       logger_.warn("Invalid snapshot {}: {}", path, complete ? "it has no valid end" : error_text(complete.error()));
@@ -225,7 +224,7 @@ DataDirResult<bool> DataDir::read_newest_snapshot(kz::zk::Database& database, Re
     }
     logger_.warn("Problem reading snapshot {}: {} ({}) at byte {}", path, read.error().what, error_text(read.error()),
                  read.error().detail);
-    KZ_RETURN_IF_ERROR(skip_snapshot(read.error()));
+    skip_snapshot(read.error());
   }
 
   KZ_RETURN_IF_ERROR(all_read);
@@ -280,10 +279,10 @@ DataDirResult<void> DataDir::replay(kz::zk::Database& database, Recovery& recove
     ++recovery.txns;
   }
 
-  // A local snapshot is named after a logged transaction or the start of an epoch. The content of a snapshot received
-  // from a leader is in no log, so an older snapshot plus the log would miss transactions.
-  std::erase_if(unreadable_, begins_epoch);
-  if (!unreadable_.empty() && recovery.snapshot_zxid >= 0) {
+  // A snapshot whose zxid is in no log may have come from a leader, and then no log has its content either. Only
+  // snapshot.0 precedes all transactions.
+  unreadable_.erase(0);
+  if (!unreadable_.empty()) {
     return data_failure(
         {Errc::kCorrupt, "snapshots", 0},
         "Snapshot {}/snapshot.{} cannot be read, and the log does not contain its transactions. Restore it from a "

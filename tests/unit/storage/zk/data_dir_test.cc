@@ -270,3 +270,20 @@ TEST_CASE("data dir: recovery does not fall back past a corrupt snapshot receive
   CHECK(rejected.error().message.find("snapshot.a cannot be read, and the log does not contain its transactions") !=
         std::string::npos);
 }
+
+TEST_CASE("data dir: a leader's snapshot is not skipped if it begins an epoch or is the only one") {
+  SimDisk disk(2);
+  test::ZkWorkload work(6);
+  REQUIRE(open(disk).has_value());
+  for (int i = 0; i < 10; ++i) work.next();  // received, not logged
+  work.model().tree.set_last_zxid(Zxid{2} << 32);
+  const auto path = write_snapshot(disk, kV2, work.model().tree, work.model().sessions, Compression::kNone).value();
+  SUBCASE("a flipped bit") { disk.flip_bit(path, 100, 1); }
+  SUBCASE("a lost end, and no older snapshot") {
+    REQUIRE(disk.open(path, OpenMode::kReadWrite).value()->truncate(100));
+    REQUIRE(disk.remove(kV2 + "/snapshot.0"));
+  }
+  const auto rejected = open(disk);
+  REQUIRE_FALSE(rejected.has_value());
+  CHECK(rejected.error().message.contains("snapshot.200000000 cannot be read"));
+}
