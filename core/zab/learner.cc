@@ -217,6 +217,8 @@ bool Learner::accept_next_zxid(Zxid zxid, Effects& out) {
          out, true);
     return false;
   }
+  // If the leader's history skips the proposed configuration, that proposal was abandoned.
+  if (last_seen_ < proposed_config_version_ && proposed_config_version_ < zxid) proposed_config_version_ = 0;
   last_seen_ = zxid;
   return true;
 }
@@ -322,7 +324,8 @@ void Learner::on_new_leader(const QuorumPacket& packet, Effects& out) {
   if (packet.data && packet.data->size() > 1) {
     if (auto config = zk::parse_quorum_config(packet.data->text())) {
       // A later proposal is still pending if the local log contains it. Otherwise it was abandoned.
-      if (config->version >= proposed_config_version_) out.emplace_back(SeenConfig{*config});
+      if (config->version >= proposed_config_version_ || proposed_config_version_ > last_seen_)
+        out.emplace_back(SeenConfig{*config});
       leader_config_ = std::move(*config);
     }
   }

@@ -49,6 +49,7 @@ void QuorumPeer::start_election(TimePoint now, Effects& out) {
   KZ_ASSERT_MSG(to_apply_.empty(), "the tree contains all logged transactions");
   state_ = election::ServerState::kLooking;
   designated_.reset();
+  forget_unlogged_config(out);
   out.emplace_back(StateChanged{state_, -1});
   election::ElectionEffects effects;
 
@@ -108,12 +109,28 @@ void QuorumPeer::take_role(ServerId leader, TimePoint now, Effects& out) {
   forward_effects(role, now, out);
 }
 
+// Returns true if this server is an observer that the proposed configuration makes a voter.
+bool QuorumPeer::promoted() const {
+  const auto self = config_.servers.find(options_.self);
+  return self != config_.servers.end() && self->second.observer && last_seen_.version > config_.version &&
+         last_seen_.is_voter(options_.self);
+}
+
+// A proposed configuration is saved before its transaction is logged. If the log ends before that transaction, this
+// server has not acknowledged it, and must not commit it as a leader. The first configuration has no transaction. A
+// promoted observer reconnects before it logs the proposal, so its next leader decides (Learner::on_new_leader).
+void QuorumPeer::forget_unlogged_config(Effects& out) {
+  const bool unlogged = last_seen_.version > std::max(config_.version, durable_.last_zxid);
+  if (!unlogged || counter_of(last_seen_.version) == 0 || promoted()) return;
+  note_seen(config_);
+  out.emplace_back(SeenConfig{config_});
+}
+
 // A server that is in no configuration runs as a non-voting follower. So does an observer that is being promoted,
 // because the proposed configuration needs its acks and only followers send them. Returns true if the role changed.
 bool QuorumPeer::update_role() {
   const auto self = config_.servers.find(options_.self);
-  const bool promoted = last_seen_.version > config_.version && last_seen_.is_voter(options_.self);
-  const bool observer = self != config_.servers.end() && self->second.observer && !promoted;
+  const bool observer = self != config_.servers.end() && self->second.observer && !promoted();
   if (observer == options_.observer) return false;
   static const log::Logger kLog("QuorumPeer");
   kLog.info("Becoming {}", observer                          ? "an observer"

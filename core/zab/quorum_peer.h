@@ -97,7 +97,9 @@ class QuorumPeer {
   // Adopts a committed configuration if it is newer. Returns true if that ends the current role: this server's role
   // changes, another leader is designated, or the leader is no longer a voter at the same quorum addresses.
   bool commit_config(CommitConfig effect, Effects& out);
+  bool promoted() const;
   bool update_role();
+  void forget_unlogged_config(Effects& out);
   void note_seen(const zk::QuorumConfig& config);
 
   PeerOptions options_;

@@ -43,8 +43,9 @@ Status DynamicConfigFiles::write_next(const zk::QuorumConfig& config) {
 Status DynamicConfigFiles::remove_next() {
   if (file_.empty()) return {};
   const Status removed = fs_.remove(zk::next_config_name(file_));
-  if (!removed && removed.error().code != Errc::kNotFound) return removed;
-  return {};
+  if (!removed) return removed.error().code == Errc::kNotFound ? Status{} : removed;
+  // An abandoned proposal must not reappear after a power failure, when the log has grown beyond its zxid.
+  return fs_.sync_directory(storage::parent_directory(file_));
 }
 
 Status DynamicConfigFiles::write(const zk::QuorumConfig& config, bool erase_client_port) {

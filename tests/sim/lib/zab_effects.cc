@@ -108,6 +108,12 @@ void ZabSim::execute(Node& node, zab::AppendTxn& e) {
 void ZabSim::execute(Node& node, zab::SeenConfig& e) { node.next = e.config; }
 
 void ZabSim::execute(Node& node, zab::CommitConfig& e) {
+  const auto proposes_it = [&e](const LoggedTxn& t) { return t.zxid == e.config.version; };
+  if (e.designated && node.peer->leader() != nullptr && zab::counter_of(e.config.version) != 0 &&
+      std::ranges::none_of(node.pending, proposes_it) && std::ranges::none_of(node.history, proposes_it)) {
+    return fail(
+        fmt::format("server {} commits configuration 0x{:x}, which it has not logged", node.id, e.config.version));
+  }
   node.config = e.config;
   if (node.next && node.next->version <= node.config.version) node.next.reset();
   if (e.designated && node.peer->leader() != nullptr) ++reconfigs_;

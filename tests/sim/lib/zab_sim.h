@@ -3,6 +3,7 @@
 // simulator checks the invariants of atomic broadcast:
 // - a committed transaction is never lost or changed, and all servers deliver in the same order;
 // - a new leader has every committed transaction, and each epoch has at most one leader;
+// - a leader commits only a configuration whose transaction it has;
 // - after healing, all servers deliver a new write within a time limit;
 // - a restarted server rejoins within a time limit, although the writes never pause and the disks are slow and unequal.
 #pragma once

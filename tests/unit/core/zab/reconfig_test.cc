@@ -442,3 +442,32 @@ TEST_CASE("a stale proposed configuration that reappears after a power failure i
   const QuorumPeer peer(o, in_force, QuorumPeer::Durable{5, 5, 0x500000002}, committed, stale);
   CHECK(peer.last_seen().version == in_force.version);
 }
+
+TEST_CASE("a proposed configuration that was saved but not logged is forgotten") {
+  CommittedLog committed;
+  PeerOptions o;
+  o.self = 3;
+  o.reconfig_enabled = true;
+  const auto in_force = members({1, 2, 3}, {}, 0x400000000);
+  QuorumPeer peer(o, in_force, QuorumPeer::Durable{4, 4, 0x400000001}, committed, members({1, 2}, {}, 0x400000002));
+  Effects out;
+  peer.start(kNow, out);
+  CHECK(peer.last_seen().version == in_force.version);
+  REQUIRE(all<SeenConfig>(out).size() == 1);  // removes the file
+  CHECK(all<SeenConfig>(out)[0].config.version == in_force.version);
+}
+
+TEST_CASE("NEWLEADER overrides a proposed configuration that is not in the leader's history") {
+  for (const bool later_writes : {false, true}) {
+    LearnerOptions o;
+    o.proposed_config_version = 0x400000002;
+    Learner l(o, 9, 5, 4, 0x400000000, 0x400000001);
+    Effects out;
+    l.on_packet(packet(PacketType::kLeaderInfo, make_zxid(5, 0), encode_i32(kProtocolVersion)), kNow, out);
+    l.on_packet(packet(PacketType::kDiff, 0x400000001), kNow, out);
+    if (later_writes) l.on_packet(packet(PacketType::kProposal, kFirst, Slice::copy_of("write")), kNow, out);
+    const Slice in_force = Slice::copy_of(members({1, 2, 3}, {}, 0x400000000).text());
+    l.on_packet(packet(PacketType::kNewLeader, make_zxid(5, 0), in_force), kNow, out);
+    CHECK(all<SeenConfig>(out).size() == 1);
+  }
+}
