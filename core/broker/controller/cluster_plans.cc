@@ -40,7 +40,9 @@ ShutdownPlan plan_shutdown(const ControllerContext& context, BrokerId broker) {
 RequestedElections plan_requested_elections(const ControllerContext& context, const std::vector<TopicPartition>& named,
                                             bool all, bool unclean) {
   RequestedElections out;
+  std::set<TopicPartition> seen;
   for (const TopicPartition& tp : all ? context.all_partitions() : named) {
+    if (!all && !seen.insert(tp).second) continue;
     const ControllerContext::Partition* p = context.partition(tp);
     const bool deleting = context.queued_for_deletion(tp.topic);
     if (!p || !p->leadership || deleting) {

@@ -58,7 +58,7 @@ TEST_CASE("requested preferred and unclean elections select only the partitions 
   lead(c, {"away", 0}, {1, 2}, 2, {1, 2});
   lead(c, {"home", 0}, {1, 2}, 1, {1, 2});
   lead(c, {"headless", 0}, {1, 2}, kNoLeader, {9});
-  const std::vector<TopicPartition> named = {{"away", 0}, {"home", 0}, {"headless", 0}, {"none", 0}};
+  const std::vector<TopicPartition> named = {{"away", 0}, {"home", 0}, {"headless", 0}, {"none", 0}, {"away", 0}};
   const RequestedElections preferred = plan_requested_elections(c, named, false, false);
   CHECK(preferred.partitions == std::vector<TopicPartition>{{"away", 0}, {"headless", 0}});
   CHECK(preferred.rejected == PartitionErrors{{{"home", 0}, ErrorCode::kElectionNotNeeded},
