@@ -21,7 +21,6 @@ inline constexpr std::string_view kHalfDeletedRemedy =
 
 enum class PartitionState : uint8_t { kNew, kOnline, kOffline, kNonExistent };
 enum class ReplicaState : uint8_t {
-  kNew,
   kOnline,
   kOffline,
   kDeletionStarted,

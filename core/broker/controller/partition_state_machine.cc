@@ -134,14 +134,9 @@ Task<> PartitionStateMachine::create(std::vector<TopicPartition> partitions) {
   for (const TopicPartition& tp : partitions) {
     ControllerContext::Partition* p = context_.partition(tp);
     p->state = PartitionState::kNew;
-    for (const BrokerId id : p->assignment.replicas) p->replicas[id] = ReplicaState::kNew;
+    for (const BrokerId id : p->assignment.replicas) p->replicas[id] = ReplicaState::kOnline;
   }
-  co_await initialize_partitions(partitions);
-  for (const TopicPartition& tp : partitions) {
-    if (ControllerContext::Partition* p = context_.partition(tp)) {
-      for (auto& [id, state] : p->replicas) state = ReplicaState::kOnline;
-    }
-  }
+  co_await initialize_partitions(std::move(partitions));
 }
 
 // Creates the state znodes of new partitions, and tells their replicas. The first ISR is all online replicas, and the

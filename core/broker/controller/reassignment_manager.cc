@@ -259,7 +259,7 @@ Task<> ReassignmentManager::renew_leader_epochs(std::vector<TopicPartition> part
   for (const auto& [tp, code] : results) {
     ControllerContext::Partition* p = context_.partition(tp);
     if (!p || code != ErrorCode::kNone) continue;
-    for (const BrokerId id : p->assignment.adding) p->replicas.try_emplace(id, ReplicaState::kNew);
+    for (const BrokerId id : p->assignment.adding) p->replicas.try_emplace(id, ReplicaState::kOnline);
     // Only added replicas get is_new. The others must not create an empty log in place of one in an offline directory.
     if (!context_.queued_for_deletion(tp.topic)) batch_.add_leader_and_isr(p->assignment.adding, tp, ReplicaAge::kNew);
   }
@@ -280,12 +280,10 @@ Task<> ReassignmentManager::finish(std::vector<TopicPartition> partitions) {
   // Switch to the target assignment in memory. `leaderless` gets the partitions whose leader is offline or is not in
   // the target, and `led` those that keep their leader.
   PartitionAssignments before;
-  std::vector<PartitionReplica> arrived;
   std::vector<TopicPartition> leaderless;
   std::vector<TopicPartition> led;
   for (const TopicPartition& tp : partitions) {
     ControllerContext::Partition& p = *context_.partition(tp);
-    for (const BrokerId id : p.assignment.adding) arrived.push_back({tp, id});
     before[tp] = p.assignment;
     p.assignment = {before[tp].target(), {}, {}};
     (led_by_target(tp) ? led : leaderless).push_back(tp);
@@ -294,7 +292,6 @@ Task<> ReassignmentManager::finish(std::vector<TopicPartition> partitions) {
   }
 
   // Both the election and the renewal start a leader epoch, which sends the new assignment to the replicas.
-  replicas_.set_online(arrived);
   co_await partitions_.elect(std::move(leaderless), ElectionKind::kReassign, UncleanElection::kIfConfigured);
   co_await renew_leader_epochs(std::move(led));
 

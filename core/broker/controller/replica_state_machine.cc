@@ -11,7 +11,7 @@ void ReplicaStateMachine::set_online(const std::vector<PartitionReplica>& replic
     const ReplicaState state = context_.replica_state(r);
     const bool deleting = state == ReplicaState::kDeletionStarted || state == ReplicaState::kDeletionSuccessful;
     if (deleting) continue;
-    if (state != ReplicaState::kNew) batch_.add_leader_and_isr({r.second}, r.first, ReplicaAge::kExisting);
+    batch_.add_leader_and_isr({r.second}, r.first, ReplicaAge::kExisting);
     context_.set_replica_state(r, ReplicaState::kOnline);
   }
 }

@@ -367,3 +367,14 @@ TEST_CASE("reassignments are paused while the topic's deletion waits for a broke
   c.start(2);
   CHECK(!c.zk.has(zkpath::topic("t")));
 }
+
+TEST_CASE("the controller queries a replica that a reassignment has added after its log directory fails") {
+  Moving c;
+  REQUIRE(c.reassign(Moved{3, 4}) == kafka::ErrorCode::kNone);
+  c.join({1, 2, 3});
+  c.received[3].requests.clear();
+  c.put(std::string(zkpath::kLogDirEventPrefix) + "0000000000", zkdata::encode_log_dir_event(3));
+  const auto sent = c.received[3].all<LeaderAndIsrUpdate>();
+  REQUIRE(sent.size() == 1);
+  CHECK(sent[0].partitions.at(0).tp == kT);
+}
