@@ -90,6 +90,13 @@ std::expected<ConfigMap, ApiError> change_quotas(const QuotaOps& ops, bool of_ad
   return config;
 }
 
+// A default rate of 0 would reject every connection, unless some address has a rate of its own.
+bool locks_everyone_out(const QuotaTarget& target, const QuotaOps& ops, const ClientQuotas& quotas) {
+  const auto is_zero = [](const auto& op) { return !op.remove && op.value >= 0 && op.value < 0.5; };
+  const bool of_all_addresses = target.path.starts_with("ips/") && target.host.empty();
+  return of_all_addresses && std::ranges::any_of(ops, is_zero) && !quotas.admits_an_address();
+}
+
 // The state of resolving a request's host names, one at a time.
 struct HostCheck {
   std::vector<std::string> hosts;
@@ -166,6 +173,11 @@ void handle(const Services& services, RequestContext& context, AlterClientQuotas
     auto& result = all->response.entries.emplace_back();
     for (const auto& part : entry.entity) result.entity.push_back({part.entity_type, part.entity_name});
     auto& target = all->targets.emplace_back(quota_target(entry));
+    if (target && locks_everyone_out(*target, entry.ops, services.broker.quotas())) {
+      target = invalid_quota(
+          "A default connection_creation_rate of 0 would reject every connection. Delete the quota for no limit, or "
+          "first give an IP address a rate of its own");
+    }
     if (target && !target->host.empty()) check->hosts.push_back(target->host);
   }
 

@@ -37,6 +37,18 @@ ClientQuotas::ClientQuotas(const KafkaConfig& config, size_t account_bytes_max)
       mutations_(quota_window(config.controller_quota_window_num, config.controller_quota_window_size_seconds),
                  account_bytes_max) {}
 
+bool ClientQuotas::admits_an_address() const {
+  return address_rates_.with([](const auto& rates) {
+    return std::ranges::any_of(rates, [](const auto& rate) { return !rate.first.empty() && rate.second > 0; });
+  });
+}
+
+std::map<std::string, int32_t> ClientQuotas::address_rates() const {
+  auto rates = address_rates_.with([](const auto& all) { return all; });
+  if (rates.contains("") && rates.at("") <= 0 && !admits_an_address()) rates.erase("");
+  return rates;
+}
+
 void ClientQuotas::set(const std::string& type, const std::string& entity, const ConfigMap& config) {
   if (type == "ips") {
     const auto rate = quota_in(config, "connection_creation_rate");

@@ -67,9 +67,10 @@ class ClientQuotas {
   std::vector<Usage> usage(TimePoint now);
 
   // Connection creation rate limits per second, by IP address or host name. The key "" holds the default.
-  std::map<std::string, int32_t> address_rates() const {
-    return address_rates_.with([](const auto& rates) { return rates; });
-  }
+  std::map<std::string, int32_t> address_rates() const;
+  // Whether some address has a positive rate of its own. Otherwise a default rate of 0 would reject every connection,
+  // also the one that could undo it, so address_rates() omits it.
+  bool admits_an_address() const;
 
  private:
   using Rates = QuotaManager<SampledRate>;

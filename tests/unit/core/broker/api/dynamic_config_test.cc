@@ -25,6 +25,19 @@ TEST_CASE("an invalid dynamic value is rejected; if already stored, only that ke
   }
 }
 
+TEST_CASE("a dynamic connection limit of 0 is rejected, and ignored if it is stored") {
+  for (const std::string key : {"max.connections", "max.connection.creation.rate", "listener.name.a.max.connections",
+                                "listener.name.a.max.connection.creation.rate"}) {
+    for (const bool own : {false, true}) {
+      CHECK(BrokerConfigs::validate_dynamic({{key, "1"}}, own));
+      CHECK_FALSE(BrokerConfigs::validate_dynamic({{key, "00"}}, own));
+      BrokerConfigs configs(ConfigMap{{"zookeeper.connect", "z"}});
+      CHECK(configs.set_dynamic(own, {{key, "0"}}).contains(key));
+      CHECK_FALSE(configs.value(key));
+    }
+  }
+}
+
 TEST_CASE("a running broker keeps a key's last valid value and reports only the invalid key") {
   BrokerConfigs configs(ConfigMap{{"zookeeper.connect", "z"}});
   ConfigMap stored{{"log.retention.ms", "-1"}, {"log.cleaner.dedupe.buffer.size", "268435456"}};

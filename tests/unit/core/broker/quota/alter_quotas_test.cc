@@ -80,6 +80,19 @@ TEST_CASE("invalid quotas are rejected with Kafka's error messages") {
   CHECK(alter_quota(n, {{{"ip", "a.host"}}, {{"connection_creation_rate", 1, false}}}).error_code == ErrorCode::kNone);
 }
 
+TEST_CASE("a default connection rate of 0 applies only while some address has a rate of its own") {
+  Node n;
+  const auto set = [&](std::optional<std::string> address, double rate) {
+    return alter_quota(n, {{{"ip", std::move(address)}}, {{"connection_creation_rate", rate, false}}}).error_code;
+  };
+  CHECK(set(std::nullopt, 0) == ErrorCode::kInvalidRequest);
+  CHECK(set("10.0.0.1", 5) == ErrorCode::kNone);
+  CHECK(set(std::nullopt, 0) == ErrorCode::kNone);
+  CHECK(n.data.broker->quotas().address_rates().contains(""));
+  CHECK(set("10.0.0.1", 0) == ErrorCode::kNone);
+  CHECK_FALSE(n.data.broker->quotas().address_rates().contains(""));
+}
+
 TEST_CASE("exceeding the mutation quota rejects new request versions and throttles old ones") {
   Node n;
   alter_quota(n, {{{"client-id", "test"}}, {{"controller_mutation_rate", 1, false}}});
