@@ -176,7 +176,7 @@ ClusterMember::ClusterMember(Broker& broker, ZkPort& zk, Executor& executor, Rng
       // The callbacks are those of ControlRequestHandler::Host, in order: run, on_leadership_change, on_topics_deleted,
       // on_metadata and on_leader_and_isr.
       control_requests_(
-          broker.id(), broker.replicas(), changes_, executor,
+          broker.id(), broker.replicas(), changes_, zk, executor,
           {std::move(host.run), [this](const auto& change) { leadership_changed(change); },
            [this](const std::vector<std::string>& topics) { groups_.metadata().on_topics_deleted(topics); },
            [this, notify = host.on_metadata] {

@@ -6,6 +6,9 @@
 
 #include "core/base/backoff.h"
 #include "core/base/planted_bugs.h"
+#include "core/broker/zk/zk_reads.h"
+#include "core/kafka/internal_topics.h"
+#include "core/kafka/znode/paths.h"
 
 namespace kz::broker {
 
@@ -49,12 +52,26 @@ std::vector<std::string> deleted_topics(const MetadataUpdate& update) {
   return out;
 }
 
+// The internal topics that a LeaderAndIsr or UpdateMetadata request lists, with their ids.
+std::map<std::string, kafka::Uuid> internal_topics_in(const ControlRequest& request) {
+  std::map<std::string, kafka::Uuid> out;
+  if (const auto* leadership = std::get_if<LeaderAndIsrUpdate>(&request.body)) {
+    for (const LeaderAndIsrPartition& p : leadership->partitions)
+      if (kafka::is_internal_topic(p.tp.topic)) out[p.tp.topic] = p.topic_id;
+  } else if (const auto* metadata = std::get_if<MetadataUpdate>(&request.body)) {
+    for (const MetadataUpdate::Topic& topic : metadata->topics)
+      if (kafka::is_internal_topic(topic.name)) out[topic.name] = topic.id;
+  }
+  return out;
+}
+
 }  // namespace
 
 ControlRequestHandler::ControlRequestHandler(BrokerId self, ReplicaManager& replicas, ConfigChanges& configs,
-                                             Executor& executor, Host host)
+                                             ZkPort& zk, Executor& executor, Host host)
     : replicas_(replicas),
       configs_(configs),
+      zk_(zk),
       executor_(executor),
       host_(std::move(host)),
       log_("state.change.logger", fmt::format("Broker id={}", self)) {}
@@ -108,7 +125,8 @@ Task<LeadershipResult> ControlRequestHandler::process(RequestPtr request) {
 
   // A log must be created with its topic's configuration. If the session ends during that read, this broker's
   // registration has ended too, so the request is stale.
-  const bool read = co_await read_configs(request);
+  bool read = co_await read_configs(request);
+  if (read) read = co_await read_partition_counts(request);
   if (!read) {
     result.code = ErrorCode::kStaleBrokerEpoch;
     co_return result;
@@ -118,7 +136,10 @@ Task<LeadershipResult> ControlRequestHandler::process(RequestPtr request) {
   if (std::holds_alternative<LeaderAndIsrUpdate>(request->body) && host_.on_leader_and_isr) host_.on_leader_and_isr();
   if (const auto* metadata = std::get_if<MetadataUpdate>(&request->body)) {
     const std::vector<std::string> deleted = deleted_topics(*metadata);
-    for (const std::string& topic : deleted) configs_.topic_deleted(topic);
+    for (const std::string& topic : deleted) {
+      configs_.topic_deleted(topic);
+      counted_topics_.erase(topic);
+    }
     if (!deleted.empty() && host_.on_topics_deleted) host_.on_topics_deleted(deleted);
     if (host_.on_metadata) host_.on_metadata();
   }
@@ -179,6 +200,25 @@ Task<bool> ControlRequestHandler::read_configs(const RequestPtr& request) {
     }
   }
   return configs_.reload_topics(unread);
+}
+
+// The count stays as long as the topic exists, because another one would move groups away from their offsets.
+// Source: KafkaServer.startup @ 3.4.0, which reads both counts once.
+Task<bool> ControlRequestHandler::read_partition_counts(RequestPtr request) {
+  const std::map<std::string, kafka::Uuid> topics = internal_topics_in(*request);
+  for (const auto& [topic, id] : topics) {
+    const auto counted = counted_topics_.find(topic);
+    if (counted != counted_topics_.end() && (counted->second == id || counted->second.is_zero() || id.is_zero()))
+      continue;
+    auto reading = zk_send(zk_, ZkRequest::get(zkpath::topic(topic)));
+    const ZkResult stored = co_await reading;
+    if (session_ended(stored)) co_return false;
+    const auto node = stored.ok() ? zkdata::decode_topic(stored.data) : fail(Errc::kNotFound);
+    if (!node || node->partitions.empty()) continue;  // the next request with this topic tries again
+    replicas_.set_coordinator_partition_count(topic, static_cast<int32_t>(node->partitions.size()));
+    counted_topics_[topic] = id;
+  }
+  co_return true;
 }
 
 Future<LeadershipResult> ControlRequestHandler::apply(RequestPtr request) {

@@ -7,6 +7,7 @@
 #include <atomic>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -40,7 +41,8 @@ class ControlRequestHandler {
     std::function<void()> on_leader_and_isr{};
   };
   // All references outlive the object and the jobs passed to Host::run.
-  ControlRequestHandler(BrokerId self, ReplicaManager& replicas, ConfigChanges& configs, Executor& executor, Host host);
+  ControlRequestHandler(BrokerId self, ReplicaManager& replicas, ConfigChanges& configs, ZkPort& zk, Executor& executor,
+                        Host host);
 
   // Called once, on the executor. If the result's code is not kNone, nothing was applied.
   using Done = std::move_only_function<void(LeadershipResult)>;
@@ -68,11 +70,14 @@ class ControlRequestHandler {
   bool is_new_rejection(const ControlRequest& request);
   // Returns false if the ZooKeeper session ended, which invalidates the configurations that were read.
   Task<bool> read_configs(const RequestPtr& request);
+  // Reads the partition count of each internal topic that is new to this broker. Returns false if the session ended.
+  Task<bool> read_partition_counts(RequestPtr request);
   Future<LeadershipResult> apply(RequestPtr request);
   void run(std::move_only_function<void()> job) const;
 
   ReplicaManager& replicas_;
   ConfigChanges& configs_;
+  ZkPort& zk_;
   Executor& executor_;
   const Host host_;
   log::Logger log_;
@@ -81,6 +86,7 @@ class ControlRequestHandler {
   // the last rejection: controller id, controller epoch, broker epoch
   std::optional<std::tuple<BrokerId, int32_t, int64_t>> rejected_;
   std::deque<QueuedRequest> queue_;
+  std::map<std::string, kafka::Uuid> counted_topics_;  // the internal topics whose partition count was read
   Duration load_retry_backoff_{};
   bool load_retry_scheduled_ = false;
   bool busy_ = false;

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/base/check.h"
+#include "core/kafka/internal_topics.h"
 
 namespace kz::broker {
 
@@ -43,6 +44,24 @@ const TopicInfo* MetadataImage::topic(kafka::Uuid id) const {
 const PartitionInfo* MetadataImage::partition(std::string_view topic_name, int32_t number) const {
   const TopicInfo* info = topic(topic_name);
   return info ? info->partition(number) : nullptr;
+}
+
+std::optional<int32_t> MetadataImage::coordinator_partition_count(std::string_view topic_name) const {
+  const auto stored = coordinator_partition_counts_.find(topic_name);
+  if (stored != coordinator_partition_counts_.end()) return stored->second;
+  const TopicInfo* info = topic(topic_name);
+  return info ? std::optional(info->partition_count()) : std::nullopt;
+}
+
+const PartitionInfo* MetadataImage::coordinator_partition(std::string_view topic_name, std::string_view key) const {
+  const auto count = coordinator_partition_count(topic_name);
+  return count ? partition(topic_name, kafka::coordinator_partition(key, *count)) : nullptr;
+}
+
+MetadataImagePtr MetadataImage::with_coordinator_partition_count(std::string topic_name, int32_t count) const {
+  auto next = std::make_shared<MetadataImage>(*this);
+  next->coordinator_partition_counts_[std::move(topic_name)] = count;
+  return next;
 }
 
 std::shared_ptr<const MetadataImage> MetadataImage::apply(const MetadataUpdate& update) const {

@@ -87,10 +87,16 @@ class MetadataImage {
   const TopicInfo* topic(std::string_view name) const;
   const TopicInfo* topic(kafka::Uuid id) const;
   const PartitionInfo* partition(std::string_view topic_name, int32_t number) const;
+  // The number of partitions over which an internal topic spreads its keys. It comes from the topic's znode, because
+  // the metadata lacks partitions that have never had a leader. If the znode is unreadable, the metadata must do.
+  std::optional<int32_t> coordinator_partition_count(std::string_view topic_name) const;
+  // The partition of an internal topic that stores a group or a transactional id, or null if it is unknown.
+  const PartitionInfo* coordinator_partition(std::string_view topic_name, std::string_view key) const;
 
   // Returns the image after an update. Unchanged topics are shared with this image, so the cost is proportional to the
   // update.
   std::shared_ptr<const MetadataImage> apply(const MetadataUpdate& update) const;
+  std::shared_ptr<const MetadataImage> with_coordinator_partition_count(std::string topic_name, int32_t count) const;
 
  private:
   BrokerId controller_id_ = -1;
@@ -98,6 +104,7 @@ class MetadataImage {
   Topics topics_;
   uint64_t topics_version_ = 0;
   SharedMap<kafka::Uuid, std::shared_ptr<const TopicInfo>> by_id_;
+  std::map<std::string, int32_t, std::less<>> coordinator_partition_counts_;
 };
 
 using MetadataImagePtr = std::shared_ptr<const MetadataImage>;

@@ -41,9 +41,8 @@ const broker::PartitionInfo* find_partition(const broker::MetadataImage& image, 
     const size_t dash = name.rfind('-');
     return image.partition(name.substr(0, dash), parse_integer<int32_t>(name.substr(dash + 1)).value_or(-1));
   }
-  const broker::TopicInfo* const offsets = image.topic(kafka::kOffsetsTopic);
-  if (!selector.starts_with("coordinator:") || name.empty() || offsets == nullptr) return nullptr;
-  return offsets->partition(kafka::coordinator_partition(name, offsets->partition_count()));
+  if (!selector.starts_with("coordinator:") || name.empty()) return nullptr;
+  return image.coordinator_partition(kafka::kOffsetsTopic, name);
 }
 
 }  // namespace

@@ -4,7 +4,6 @@
 
 #include "core/broker/admin/topic_admin.h"
 #include "core/broker/api/handlers.h"
-#include "core/broker/coordinator_runtime/coordinator_log.h"
 #include "core/kafka/internal_topics.h"
 
 namespace kz::broker {
@@ -26,17 +25,13 @@ Coordinator find(const MetadataImage& image, const std::string& listener, std::s
   out.node_id = -1;
   out.port = -1;
   out.error_code = ErrorCode::kCoordinatorNotAvailable;
-  const TopicInfo* topic = image.topic(topic_of(type));
-  if (topic) {
-    const int32_t index = coordinator_partition(key, topic->partition_count());
-    const PartitionInfo* partition = topic->partition(index);
-    const BrokerInfo* leader = partition ? image.broker(partition->leader) : nullptr;
-    if (const Endpoint* endpoint = leader ? leader->endpoint(listener) : nullptr) {
-      out.node_id = leader->id;
-      out.host = endpoint->host;
-      out.port = endpoint->port;
-      out.error_code = ErrorCode::kNone;
-    }
+  const PartitionInfo* partition = image.coordinator_partition(topic_of(type), key);
+  const BrokerInfo* leader = partition ? image.broker(partition->leader) : nullptr;
+  if (const Endpoint* endpoint = leader ? leader->endpoint(listener) : nullptr) {
+    out.node_id = leader->id;
+    out.host = endpoint->host;
+    out.port = endpoint->port;
+    out.error_code = ErrorCode::kNone;
   }
   out.key = std::move(key);
   return out;

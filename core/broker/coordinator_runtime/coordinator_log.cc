@@ -57,9 +57,7 @@ CoordinatorLog::CoordinatorLog(std::string_view topic, int32_t partitions, Repli
     : topic_(topic), partitions_(partitions), replicas_(replicas), run_(std::move(run)) {}
 
 int32_t CoordinatorLog::partition_of(std::string_view key) const {
-  const MetadataImagePtr image = replicas_.image();
-  const TopicInfo* topic = image->topic(topic_);
-  return coordinator_partition(key, topic ? topic->partition_count() : partitions_);
+  return coordinator_partition(key, replicas_.image()->coordinator_partition_count(topic_).value_or(partitions_));
 }
 
 KafkaResult<CoordinatorEpochPtr> CoordinatorLog::coordinator_epoch(int32_t partition) const {

@@ -116,6 +116,10 @@ class ReplicaManager {
     return image_.with([](const MetadataImagePtr& p) { return p; });
   }
   void apply_metadata(const MetadataUpdate& update);
+  // Call it between two control requests.
+  void set_coordinator_partition_count(const std::string& topic, int32_t count) {
+    image_.with([&](MetadataImagePtr& p) { p = p->with_coordinator_partition_count(topic, count); });
+  }
 
   // Applies the current configuration of one topic, or of all (nullopt), to its logs and partitions. Calls must come
   // from one thread at a time, but may overlap with leadership changes.

@@ -121,8 +121,7 @@ std::vector<ErrorCode> TransactionVerifier::verify_locally(const std::string& id
 KafkaResult<BrokerId> TransactionVerifier::find_coordinator(const std::string& id,
                                                             int32_t coordinator_epoch_min) const {
   const MetadataImagePtr image = broker_.image();
-  const TopicInfo* topic = image->topic(kafka::kTransactionsTopic);
-  const PartitionInfo* info = topic ? topic->partition(coordinator_partition(id, topic->partition_count())) : nullptr;
+  const PartitionInfo* info = image->coordinator_partition(kafka::kTransactionsTopic, id);
   // If the log has a marker from a later epoch, the metadata is stale. The coordinator that it names may still consider
   // the transaction ongoing.
   if (info == nullptr || !image->alive(info->leader) || info->leader_epoch < coordinator_epoch_min) {
