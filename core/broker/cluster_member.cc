@@ -531,43 +531,54 @@ void ClusterMember::notify_log_dir_failure() {
 
 void ClusterMember::controlled_shutdown(std::move_only_function<void()> done) {
   if (!controller_.active() && !send_controlled_shutdown_) return done();
-  attempt_controlled_shutdown(0, std::move(done));
+  attempt_controlled_shutdown(0, executor_.clock() + controlled_shutdown_period(), std::move(done));
+}
+
+// Source: KafkaServer.controlledShutdown @ 3.9.1.
+Duration ClusterMember::controlled_shutdown_period() const {
+  constexpr int64_t kDayMs = 86'400'000;  // prevents an overflow
+  const int64_t pauses = std::max(broker_.config().controlled_shutdown_max_retries, 1) - 1;
+  const int64_t pause_ms = std::clamp<int64_t>(broker_.config().controlled_shutdown_retry_backoff_ms, 0, kDayMs);
+  return ms(std::min(pauses * pause_ms, kDayMs));
 }
 
 // Sends one ControlledShutdown request to the controller, which may be in this process. `tries` counts the earlier
 // attempts. The response lists the partitions that this broker still leads.
-void ClusterMember::attempt_controlled_shutdown(int tries, std::move_only_function<void()> done) {
-  auto on_response = lifetime_.guard(
-      [this, tries, d = std::move(done)](kafka::ErrorCode code, const std::vector<TopicPartition>& remaining) mutable {
-        const bool moved = code == kafka::ErrorCode::kNone && remaining.empty();
-        if (moved) {
-          log_.info("Controlled shutdown succeeded");
-          return d();
-        }
+void ClusterMember::attempt_controlled_shutdown(int tries, TimePoint retry_until,
+                                                std::move_only_function<void()> done) {
+  auto on_response = lifetime_.guard([this, tries, retry_until, d = std::move(done)](
+                                         kafka::ErrorCode code, const std::vector<TopicPartition>& remaining) mutable {
+    const bool moved = code == kafka::ErrorCode::kNone && remaining.empty();
+    if (moved) {
+      log_.info("Controlled shutdown succeeded");
+      return d();
+    }
 
-        if (code == kafka::ErrorCode::kNone) {
-          log_.warn("Controlled shutdown: {} partitions have no other replica in sync, such as {}-{}", remaining.size(),
-                    remaining.front().topic, remaining.front().partition);
-        } else if (code == kafka::ErrorCode::kNetworkException) {  // the request got no response
-          const BrokerId id = broker_.image()->controller_id();
-          log_.warn("Controlled shutdown: the controller could not be reached ({})",
-                    id < 0 ? "none is known" : fmt::format("broker {}", id));
-        } else {
-          log_.warn("Controlled shutdown: the controller returned {}", kafka::error_name(code));
-        }
+    if (code == kafka::ErrorCode::kNone) {
+      log_.warn("Controlled shutdown: {} partitions have no other replica in sync, such as {}-{}", remaining.size(),
+                remaining.front().topic, remaining.front().partition);
+    } else if (code == kafka::ErrorCode::kNetworkException) {  // the request got no response
+      const BrokerId id = broker_.image()->controller_id();
+      log_.warn("Controlled shutdown: the controller could not be reached ({})",
+                id < 0 ? "none is known" : fmt::format("broker {}", id));
+    } else {
+      log_.warn("Controlled shutdown: the controller returned {}", kafka::error_name(code));
+    }
 
-        // Shut down anyway after the last retry, if the broker has never joined, or if it is the controller and the
-        // only live broker (`live` is empty on other brokers). Kafka always waits controlled.shutdown.retry.backoff.ms.
-        // Here that is only the upper limit, because replicas usually catch up sooner.
-        const int32_t tries_max = broker_.config().controlled_shutdown_max_retries;
-        const bool retry_is_useless = node_.id < 0 || controller_.context().live.size() == 1;
-        if (tries >= tries_max || retry_is_useless) return d();
-        const ExponentialBackoff backoff{.initial = ms(100),
-                                         .max = ms(broker_.config().controlled_shutdown_retry_backoff_ms)};
-        executor_.after(backoff.delay(tries), lifetime_.guard([this, tries, d = std::move(d)]() mutable {
-          attempt_controlled_shutdown(tries + 1, std::move(d));
-        }));
-      });
+    // Shut down anyway after the last retry, if the broker has never joined, or if it is the controller and the
+    // only live broker (`live` is empty on other brokers). The attempts last as long as Kafka's, but the first
+    // ones follow each other more quickly, because replicas usually catch up soon.
+    const int32_t tries_max = broker_.config().controlled_shutdown_max_retries;
+    const bool retry_is_useless = node_.id < 0 || controller_.context().live.size() == 1;
+    const Duration left = std::max(retry_until - executor_.clock(), Duration{});
+    if ((tries + 1 >= tries_max && left == Duration{}) || retry_is_useless) return d();
+    const ExponentialBackoff backoff{.initial = ms(100),
+                                     .max = ms(broker_.config().controlled_shutdown_retry_backoff_ms)};
+    executor_.after(std::min(backoff.delay(tries), left),
+                    lifetime_.guard([this, tries, retry_until, d = std::move(d)]() mutable {
+                      attempt_controlled_shutdown(tries + 1, retry_until, std::move(d));
+                    }));
+  });
 
   if (controller_.active())
     return controller_.controlled_shutdown(broker_.id(), control_requests_.broker_epoch(), std::move(on_response));

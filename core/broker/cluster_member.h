@@ -73,6 +73,8 @@ class ClusterMember : private ZkPort::Listener {
   // Requests that the controller move leadership away from this broker. Calls `done` on success or after the last
   // retry.
   void controlled_shutdown(std::move_only_function<void()> done);
+  // The time between the first and the last attempt of Apache's broker, if each fails at once.
+  Duration controlled_shutdown_period() const;
   // Makes the controller send LeaderAndIsr for every replica again. The responses tell it which ones are offline.
   void notify_log_dir_failure();
   // Stops the controller and the coordinators. The ephemeral znodes disappear when the owner closes the session.
@@ -109,7 +111,7 @@ class ClusterMember : private ZkPort::Listener {
   // While this broker is the controller, periodically logs replication_warnings(), except those already in `logged`.
   void check_replication_later(std::vector<std::string> logged);
   void leadership_changed(const ReplicaManager::LeadershipChange& change);
-  void attempt_controlled_shutdown(int tries, std::move_only_function<void()> done);
+  void attempt_controlled_shutdown(int tries, TimePoint retry_until, std::move_only_function<void()> done);
   void register_again(std::move_only_function<void(Fallible<void>)> done);
   void watch_registration();
   void registration_deleted();

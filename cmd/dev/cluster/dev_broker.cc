@@ -88,6 +88,8 @@ config::ConfigMap broker_defaults(const DevOptions& options) {
   };
   // Kafka's default before 2.5. A failover takes seconds, and a busy machine does not cause one.
   if (options.brokers > 1) defaults["zookeeper.session.timeout.ms"] = "6000";
+  // No other broker can be started while one is stopping, so a long wait for an in-sync replica would be useless.
+  if (options.brokers > 1) defaults["controlled.shutdown.retry.backoff.ms"] = "400";
   return defaults;
 }
 

@@ -98,7 +98,7 @@ class BrokerServer::Impl {
   Fallible<PeerAccess> peer_access(const broker::PeerLogin& login);
   Task<> await_issuer_keys();
   void serve();
-  void stop_service(bool clean);
+  void stop_service();
   void release_resources();
 
   unsigned cores() const { return options_.cores ? *options_.cores : std::thread::hardware_concurrency(); }
@@ -458,8 +458,8 @@ Task<> BrokerServer::Impl::start_all(std::move_only_function<void(Fallible<void>
   done(std::move(started));
 }
 
-// Stops serving clients, replicating and applying control requests, and closes the logs.
-void BrokerServer::Impl::stop_service(bool clean) {
+// Stops serving clients, replicating and applying control requests. The logs stay open.
+void BrokerServer::Impl::stop_service() {
   if (std::exchange(service_stopped_, true)) return;
   if (metrics_server_) metrics_server_->detach();
   if (socket_server_) {
@@ -483,7 +483,6 @@ void BrokerServer::Impl::stop_service(bool clean) {
   if (peers_) peers_->stop();
   for (const auto& reactor : network_) reactor->finish_blocking();
   control_.finish_blocking();
-  if (storage_) storage_->stop(clean);
 }
 
 void BrokerServer::Impl::release_resources() {
@@ -529,16 +528,20 @@ Task<> BrokerServer::Impl::stop_all(bool clean, std::move_only_function<void()> 
   if (clean && serving_ && !cut_off && loaded_->config.controlled_shutdown_enable) {
     log_.info("Starting controlled shutdown");
     peers_->begin_shutdown();
-    auto leaving = await<bool>(*home_, control_, ms(30000), [this](auto left) {
+    const Duration limit = std::max<Duration>(ms(30'000), 2 * member_->controlled_shutdown_period());
+    auto leaving = await<bool>(*home_, control_, limit, [this](auto left) {
       member_->controlled_shutdown([d = std::move(left)]() mutable { d(true); });
     });
     co_await leaving;
   }
-  stop_service(clean && logs_loaded_);  // also after a failed startup, so that the next one needs no recovery
+  stop_service();
+  // The session ends before the logs are synced, which can take minutes. No other broker could become the controller
+  // or take over this one's remaining partitions meanwhile.
   if (zookeeper_ && !cut_off) {
     auto closing = zookeeper_->close(*home_, clean);
     co_await closing;
   }
+  if (storage_) storage_->stop(clean && logs_loaded_);  // also after a failed startup, which then needs no recovery
   release_resources();
   log_.info("shut down completed");
   done();
@@ -584,7 +587,8 @@ BrokerDryRunResult BrokerServer::dry_run(storage::FileSystem& fs, BrokerOptions 
 
 BrokerServer::Impl::~Impl() {
   task_.reset();  // a suspended task refers to the parts
-  stop_service(false);
+  stop_service();
+  if (storage_) storage_->stop(false);
   release_resources();
 }
 

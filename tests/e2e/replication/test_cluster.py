@@ -2,6 +2,8 @@
 reordered."""
 
 import contextlib
+import os
+import pathlib
 import random
 import signal
 import time
@@ -149,6 +151,29 @@ def test_controlled_shutdown_reports_an_unreachable_controller(kz, tmp_path):
         log = other.process.output()
         assert f"the controller could not be reached (broker {controller.id})" in log, log
         assert "the controller returned" not in log, log
+
+
+def test_a_stopping_controller_gives_up_its_role_before_it_syncs_its_logs(kz, tmp_path):
+    kzlib.require("strace")
+    with contextlib.closing(Cluster(kz, tmp_path, ("kz",))) as cluster:
+        [broker] = cluster.brokers
+        cluster.create_topic("t", 1, 1)
+        broker.stop()
+        segment, calls = broker.data / "t-0" / f"{0:020}.log", tmp_path / "calls"
+        broker.launcher = [
+            "strace", "-D", "-f", "-o", calls, "-P", segment, "-e", "inject=fsync,fdatasync:delay_enter=600s",
+        ]  # fmt: skip
+        broker.start()
+        cluster.tool("console-producer", "--topic", "t", input="x\n", check=0)
+        broker.process.p.terminate()
+        try:
+            kzlib.wait_for("the sync", lambda: "sync(" in calls.read_text())
+            listed = kzlib.run(kz, "zk-cli", "-server", cluster.zookeeper, "ls", "/", check=0).stdout
+            assert "controller_epoch" in listed and "controller," not in listed, listed
+        finally:
+            status = pathlib.Path(f"/proc/{broker.process.pid}/status").read_text()
+            if tracer := int(status.split("TracerPid:")[1].split()[0]):
+                os.kill(tracer, signal.SIGKILL)
 
 
 def test_killed_broker_is_deregistered_immediately(cluster, topic):

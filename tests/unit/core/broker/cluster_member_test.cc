@@ -385,3 +385,65 @@ TEST_CASE("Metadata auto-creates an unknown topic with the broker's defaults") {
   CHECK(second.topics.at(0).error_code == ErrorCode::kNone);
   CHECK(second.topics[0].partitions.size() == 2);
 }
+
+namespace {
+
+// Creates or replaces a topic's znode, without the checks of CreateTopics.
+void store_topic(Node& n, const std::string& name, const std::vector<std::vector<BrokerId>>& replicas) {
+  const std::string path = zkpath::topic(name);
+  zkdata::TopicNode node;
+  node.topic_id = n.zk.has(path) ? zkdata::decode_topic(n.zk.data(path))->topic_id : kafka::Uuid::random(n.rng);
+  for (size_t i = 0; i < replicas.size(); ++i) node.partitions[static_cast<int32_t>(i)].replicas = replicas[i];
+  if (n.zk.has(path)) {
+    n.session->set(path, zkdata::encode_topic(node), -1, [](const ZkResult&) {});
+  } else {
+    n.session->create(path, zkdata::encode_topic(node), ZkMode::kPersistent, [](const ZkResult&) {});
+  }
+  n.data.reactor.run();
+}
+
+}  // namespace
+
+TEST_CASE("the partition count of an internal topic comes from its znode, and stays until the topic is deleted") {
+  for (const int8_t type : {int8_t{0}, int8_t{1}}) {
+    const std::string topic(type == 0 ? kafka::kOffsetsTopic : kafka::kTransactionsTopic);
+    Node n;
+    const auto count = [&] { return n.data.broker->image()->coordinator_partition_count(topic); };
+    store_topic(n, topic, {{7}, {7}, {7}, {9}});  // the last partition has never had a leader
+    CHECK(count() == 4);
+    kafka::FindCoordinatorRequest find;
+    find.key_type = type;
+    find.coordinator_keys = {"c"};  // its hash is 99
+    CHECK(n.call<kafka::FindCoordinatorResponse>(find).coordinators.at(0).error_code ==
+          ErrorCode::kCoordinatorNotAvailable);
+    if (type == 0) CHECK(n.member->groups().partition_of("c") == 3);
+
+    store_topic(n, topic, {{7}, {7}, {7}, {9}, {7}});
+    CHECK(n.data.broker->image()->topic(topic)->partition_count() == 5);
+    CHECK(count() == 4);
+  }
+
+  Node n;
+  const std::string topic(kafka::kOffsetsTopic);
+  store_topic(n, topic, {{7}, {7}});
+  n.session->create(std::string(zkpath::kDeleteTopics) + "/" + topic, "", ZkMode::kPersistent, [](const ZkResult&) {});
+  n.data.reactor.advance(ms(1000));
+  REQUIRE(!n.zk.has(zkpath::topic(topic)));
+  store_topic(n, topic, {{7}});
+  CHECK(n.data.broker->image()->coordinator_partition_count(topic) == 1);
+}
+
+TEST_CASE("a controlled shutdown that cannot move a partition keeps trying for as long as Apache's") {
+  Node n;
+  zkdata::BrokerNode other;
+  other.id = 8;
+  other.endpoints = {{"PLAINTEXT", "PLAINTEXT", "other.example", 9092}};
+  n.session->create(zkpath::broker(8), zkdata::encode_broker(other), ZkMode::kEphemeral, [](const ZkResult&) {});
+  store_topic(n, "t", {{7, 9}});
+  bool done = false;
+  n.member->controlled_shutdown([&] { done = true; });
+  n.data.reactor.advance(ms(9900));
+  CHECK_FALSE(done);
+  n.data.reactor.advance(ms(200));
+  CHECK(done);
+}
