@@ -206,7 +206,7 @@ Status IndexFile::truncate(size_t count) {
 Status IndexFile::write_behind() {
   MutexLock lock(mutex_);
   if (tail_.size() < kBlockBytes) return {};
-  auto ok = flush_locked(false);
+  auto ok = flush_locked();
   return !ok && is_resource_exhausted(ok.error()) ? Status{} : ok;  // keep the entries buffered
 }
 
@@ -231,19 +231,21 @@ Status IndexFile::write_tail() {
 
 Status IndexFile::flush(bool sync) {
   MutexLock lock(mutex_);
-  return flush_locked(sync);
+  KZ_RETURN_IF_ERROR(flush_locked());
+  if (!sync || deleted_ || !std::exchange(unsynced_, false)) return {};
+  lock.unlock();  // appends and lookups run on threads that other logs share
+  const Status synced = unless_deleted(file_.sync());
+  lock.lock();
+  if (!synced) unsynced_ = true;
+  return synced;
 }
 
-Status IndexFile::flush_locked(bool sync) {
+Status IndexFile::flush_locked() {
   KZ_RETURN_IF_ERROR(write_tail());
   if (deleted_) return {};
   in_file_ += tail_.size() / entry_size_;
   tail_.clear();
   tail_written_ = 0;
-  if (sync && unsynced_) {
-    KZ_RETURN_IF_ERROR(unless_deleted(file_.sync()));
-    unsynced_ = false;
-  }
   return {};
 }
 

@@ -52,14 +52,14 @@ class IndexFile {
 
  private:
   static constexpr size_t kBlockBytes = 4096;
-  Status flush_locked(bool sync) KZ_REQUIRES(mutex_);
+  Status flush_locked() KZ_REQUIRES(mutex_);
   Status write_tail() KZ_REQUIRES(mutex_);
   Status unless_deleted(Status status) const;  // turns kNotFound into success, and sets deleted_
   int64_t floor_in_block(Key key, int64_t target, MutableBytes entry) const KZ_REQUIRES(mutex_);
 
   FileSystem& fs_;
   const size_t entry_size_;
-  mutable Mutex mutex_;  // held while the file is written or synced
+  mutable Mutex mutex_;  // held while the file is written, but not while it is synced
   mutable CachedFile file_;
   mutable std::atomic<bool> deleted_{false};
   size_t in_file_ KZ_GUARDED_BY(mutex_) = 0;  // number of entries only in the file; tail_ holds the rest

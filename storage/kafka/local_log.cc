@@ -124,8 +124,15 @@ Status LocalLog::close() {
 
 Result<std::string> LocalLog::rename_for_deletion(const std::string& name) {
   const auto rename = [&]() -> Result<std::string> {
+    // Wait for a flush without the job mutex. A queued job would block the write thread, which all logs share.
     MutexLock no_job(job_mutex());
-    MutexLock no_flush(flusher_.flush_mutex_);
+    while (!flusher_.flush_mutex_.try_lock()) {
+      no_job.unlock();
+      MutexLock flushed(flusher_.flush_mutex_);
+      flushed.unlock();
+      no_job.lock();
+    }
+    MutexLock no_flush(flusher_.flush_mutex_, std::adopt_lock);
     MutexLock no_epochs(flusher_.epochs_file_mutex_);
     KZ_RETURN_IF_ERROR(before_truncation(0));
     KZ_TRY(std::string to, segments_.rename_for_deletion(name));
@@ -446,7 +453,6 @@ Status LocalLog::run_irreversibly(const std::function<Status()>& truncate_files)
 // Steps that may run out of file descriptors come first, while the log is intact and the caller can retry. Segments,
 // offsets and producer state change atomically at the end, because readers and the cleaner run concurrently.
 Status LocalLog::truncate(Offset offset) {
-  MutexLock no_flush(flusher_.flush_mutex_);
   // No record is removed, but a leader epoch that has begun at the log end offset is.
   if (offset >= segments_.end_offset()) {
     MutexLock lock(mutex());
@@ -454,6 +460,7 @@ Status LocalLog::truncate(Offset offset) {
     return {};
   }
 
+  MutexLock no_flush(flusher_.flush_mutex_);
   // `target` is the segment that contains `offset`, and is shortened. The `later` ones are deleted.
   segments_.logger().info("Truncating to offset {}", offset);
   const auto segments = segments_.list();

@@ -111,9 +111,12 @@ Status TxnIndex::sync() {
   MutexLock lock(mutex_);
   if (!unsynced_) return {};
   KZ_RETURN_IF_ERROR(write_rest());
-  KZ_RETURN_IF_ERROR(file_.sync());
   unsynced_ = false;
-  return {};
+  lock.unlock();  // appends run on threads that other logs share
+  const Status synced = file_.sync();
+  lock.lock();
+  if (!synced) unsynced_ = true;
+  return synced;
 }
 
 Status TxnIndex::write_buffered() {

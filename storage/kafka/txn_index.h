@@ -50,7 +50,7 @@ class TxnIndex {
   mutable Mutex mutex_;
   // Changing entries_ requires both locks. collect() takes only this one, so that it never waits for the disk.
   mutable Mutex entries_mutex_ KZ_ACQUIRED_AFTER(mutex_);
-  CachedFile file_ KZ_GUARDED_BY(mutex_);
+  CachedFile file_;  // written under mutex_, and synced without it
   std::vector<AbortedEntry> entries_ KZ_GUARDED_BY(entries_mutex_);
   size_t written_ KZ_GUARDED_BY(mutex_) = 0;  // entries in the file
   bool unsynced_ KZ_GUARDED_BY(mutex_) = false;

@@ -159,3 +159,34 @@ TEST_CASE("races: no log moves into a directory that is being closed") {
   CHECK(f.disk.present("/a/.kafka_cleanshutdown"));
   CHECK(log->local().is_closed_or_offline());
 }
+
+// Each operation would deadlock if the sync held a lock that it needs.
+TEST_CASE("races: a log's syncs block neither its indexes nor a truncation that removes nothing") {
+  Raced f;
+  const auto segment = f.log->segments().list().back();
+  const AbortedEntry aborted{5, f.active_base(), f.active_base(), f.active_base()};
+  REQUIRE(segment->txn_index().append(aborted));
+  REQUIRE(segment->offset_index().file().truncate(0));
+  int syncs = 0;
+  f.watched.before_sync = [&] {
+    ++syncs;
+    CHECK(segment->offset_index().file().count() == 0);
+    CHECK(segment->txn_index().entries().size() == 1);
+    CHECK(truncate(*f.log, f.log->log_end_offset()));
+  };
+  REQUIRE(f.log->flush());
+  f.watched.before_sync = [] {};
+  CHECK(syncs >= 2);
+}
+
+TEST_CASE("races: a deletion that waits for a log's sync does not block its jobs") {
+  Raced f;
+  std::thread deletion;
+  once(f.watched.before_sync, [&] {
+    deletion = std::thread([&] { CHECK(f.log->local().rename_for_deletion("t-0.0123-delete")); });
+    std::this_thread::sleep_for(std::chrono::milliseconds(20));
+    f.log->fence(100, {});
+  });
+  REQUIRE(f.log->flush());
+  deletion.join();
+}
