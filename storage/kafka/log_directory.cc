@@ -101,6 +101,7 @@ void LogDirectory::start(int sync_threads) {
     };
 
     environment_->background = start_pool(pool_, "kafka-log-sync", sync_threads);
+    environment_->job_pool = start_pool(job_pool_, "kafka-log-job", sync_threads);
     environment_->write_pool = start_pool(write_pool_, "kafka-log-write", 1);
     environment_->read_pool = until_shutdown(start_pool(read_pool_, "kafka-log-read", sync_threads));
     environment_->search_pool = until_shutdown(start_pool(search_pool_, "kafka-log-find", 1));
@@ -118,7 +119,8 @@ void LogDirectory::start(int sync_threads) {
 
 void LogDirectory::append_pools(std::vector<const DiskPool*>& out) const {
   if (pool_)
-    out.insert(out.end(), {pool_.get(), write_pool_.get(), read_pool_.get(), search_pool_.get(), change_pool_.get()});
+    out.insert(out.end(), {pool_.get(), job_pool_.get(), write_pool_.get(), read_pool_.get(), search_pool_.get(),
+                           change_pool_.get()});
 }
 
 void LogDirectory::run_change(const std::function<void()>& job) {
@@ -147,7 +149,8 @@ void LogDirectory::stop_accepting_jobs() {
 
 void LogDirectory::drain() {
   if (!pool_) return;
-  for (const auto* pool : {&change_pool_, &maintenance_pool_, &search_pool_, &read_pool_, &write_pool_, &pool_})
+  for (const auto* pool :
+       {&change_pool_, &maintenance_pool_, &search_pool_, &read_pool_, &write_pool_, &job_pool_, &pool_})
     (*pool)->drain();
 }
 
@@ -374,7 +377,7 @@ void LogDirectory::update_space() {
 // Searches by time are left out, because they can take long without waiting for the disk.
 Duration LogDirectory::longest_disk_wait() const {
   Duration longest{};
-  for (const auto* pool : {&pool_, &write_pool_, &read_pool_, &change_pool_, &maintenance_pool_}) {
+  for (const auto* pool : {&pool_, &job_pool_, &write_pool_, &read_pool_, &change_pool_, &maintenance_pool_}) {
     if (*pool) longest = std::max(longest, (*pool)->longest_running());
   }
   return longest;

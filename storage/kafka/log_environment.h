@@ -25,6 +25,9 @@ struct LogEnvironment {
   // Submits a job to a disk thread and returns false if it was rejected. If unset (tests), jobs run inline.
   std::function<bool(std::move_only_function<void()>)> background;
   void run_in_background(std::move_only_function<void()> job) const;  // runs it inline if it is rejected
+  // Like `background`, for the slow jobs of a log's queue. Appends wait behind such a job, so it must not wait behind
+  // the background flushes of other logs.
+  std::function<bool(std::move_only_function<void()>)> job_pool;
   // Like `background`, for prefetches and for searches by time. They are separate because a search may decompress for
   // seconds.
   std::function<bool(std::move_only_function<void()>)> read_pool, search_pool;

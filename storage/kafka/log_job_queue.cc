@@ -44,6 +44,7 @@ void LogJobQueue::drain(Writer writer) {
   for (bool more = true; more;) {
     const JobThread thread = first_job_thread();
     if (thread == JobThread::kAppend && ++appends > appends_max && hand_off_to(Writer::kWriteThread)) return;
+    if (thread == JobThread::kNoSync && writer != Writer::kWriteThread && hand_off_to(Writer::kWriteThread)) return;
     if (thread == JobThread::kDisk && writer != Writer::kDiskThread && hand_off_to(Writer::kDiskThread)) return;
     const auto job = run_first_job();
     if (!job) continue;
@@ -77,7 +78,7 @@ std::unique_ptr<LogJob> LogJobQueue::run_first_job() {
 
 // Passes the writer role to the write thread or a disk thread. Returns false if its pool is missing or rejects the job.
 bool LogJobQueue::hand_off_to(Writer next) {
-  const auto& pool = next == Writer::kWriteThread ? env().write_pool : env().background;
+  const auto& pool = next == Writer::kWriteThread ? env().write_pool : env().job_pool;
   return pool && pool([this, next, owner = retain_owner_()] { drain(next); });
 }
 

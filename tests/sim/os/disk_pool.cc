@@ -74,8 +74,9 @@ KZ_NO_LOCK_ANALYSIS void DiskPool::work() {
 
 KZ_NO_LOCK_ANALYSIS void DiskPool::drain() {
   // A queued append and its log own each other. After a crash it must run, and fail, so that they are freed. It may
-  // wait behind a job of the sync pool, such as the flush of a new log's topic id.
-  const bool runs = pools().at(this).process->alive() || name_ == "kafka-log-write" || name_ == "kafka-log-sync";
+  // wait behind a job of the job pool, such as the flush of a new log's topic id.
+  const bool runs = pools().at(this).process->alive() || name_ == "kafka-log-write" || name_ == "kafka-log-job" ||
+                    name_ == "kafka-log-sync";
   pools().at(this).process->disk_hangs_until = {};  // the caller blocks, and the simulator has only one thread
   while (!queue_.empty()) {
     pools().at(this).throttled_until = {};

@@ -28,7 +28,7 @@ struct ManualPool {
 
 struct JobQueueFixture {
   JobQueueFixture() {
-    env->background = background.submitter();
+    env->job_pool = background.submitter();
     env->write_pool = write_thread.submitter();
   }
   void submit(JobThread thread, int id) {
@@ -82,7 +82,7 @@ TEST_CASE("job queue: a disk thread runs a blocking job but no later append, and
 TEST_CASE("job queue: without a disk thread, the caller runs a blocking job") {
   JobQueueFixture f;
   SUBCASE("the pool is saturated") { f.background.accepts = false; }
-  SUBCASE("there is no pool") { f.env->background = nullptr; }
+  SUBCASE("there is no pool") { f.env->job_pool = nullptr; }
   f.submit(JobThread::kDisk, 0);
   f.queue.submit(std::make_unique<ColdJob>(f.finished));
   CHECK(f.finished == std::vector{0, 1});
@@ -178,7 +178,7 @@ TEST_CASE("job queue: after a stall, jobs run on the write thread until 32 conse
 
 TEST_CASE("job queue: the jobs of several threads run one at a time, each thread's in order") {
   JobQueueFixture f;
-  f.env->background = nullptr;
+  f.env->job_pool = nullptr;
   f.env->write_pool = nullptr;
   constexpr int kJobs = 2000;
   std::vector<int> next(4);

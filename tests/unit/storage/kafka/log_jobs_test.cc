@@ -257,6 +257,27 @@ TEST_CASE("truncation above the high watermark preserves the last stable offset"
   CHECK(log->last_stable_offset() == 6);  // without waiting for another append
 }
 
+TEST_CASE("an append behind a job does not wait for the syncs of other logs") {
+  LogFixture f;
+  auto log = f.create();
+  const auto busy = [](auto) { return true; };
+  const auto idle = [](auto job) {
+    job();
+    return true;
+  };
+  f.environment->background = busy;
+  SUBCASE("retention") {
+    f.environment->job_pool = busy;
+    log->delete_old_segments(at(kTime));
+  }
+  SUBCASE("truncation") {
+    f.environment->job_pool = idle;
+    log->truncate_to(0, -1, [](Status) {});
+  }
+  log->append_as_leader(batch_of(1), 0, AppendOrigin::kClient, 9, at(kTime), [](AppendResult) {});
+  CHECK(log->log_end_offset() == 1);
+}
+
 TEST_CASE("a pending producer snapshot is discarded when its records are truncated") {
   LogFixture f;
   f.config.segment_bytes = static_cast<int64_t>(batch_of(1).size()) * 2;

@@ -51,7 +51,7 @@ class LogModel {
   explicit LogModel(uint64_t seed) : f_(seed), rng_(seed ^ 0x5eed) {
     const bool stays_online = rng_.chance(0.7);
     f_.environment->shares_isr = [stays_online](const TopicPartition&) { return !stays_online; };
-    f_.environment->background = [this](std::move_only_function<void()> job) {
+    f_.environment->background = f_.environment->job_pool = [this](std::move_only_function<void()> job) {
       disk_jobs_.push_back(std::move(job));
       return true;
     };

@@ -105,7 +105,7 @@ TEST_CASE("the log scan for a retried batch runs on a disk thread") {
   for (int i = 0; i < 3; ++i) REQUIRE(append(*log, sent(i)));
   REQUIRE(log->close());
   std::vector<std::move_only_function<void()>> jobs;
-  f.environment->background = [&](std::move_only_function<void()> job) {
+  f.environment->job_pool = [&](std::move_only_function<void()> job) {
     jobs.push_back(std::move(job));
     return true;
   };
