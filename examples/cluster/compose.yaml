@@ -3,6 +3,7 @@
 x-broker: &broker
   image: kz-kafka
   depends_on: [zookeeper]
+  stop_grace_period: 1m # the last in-sync replica of a partition waits 10 s for another one
 
 x-broker-environment: &broker-environment
   KAFKA_ZOOKEEPER_CONNECT: zookeeper:2181
