@@ -597,7 +597,7 @@ void Log::delete_old_segments(Now now, std::move_only_function<void(Result<int>)
     set_aside_.review(config(), now);
     return local_.delete_by_retention(now);
   };
-  local_.jobs().submit(JobThread::kNoSync, work, std::move(done));
+  local_.jobs().submit(JobThread::kDisk, work, std::move(done));
 }
 
 void Log::replace_segments(SegmentList old, std::shared_ptr<Segment> cleaned, uint64_t truncation_count,
@@ -657,7 +657,7 @@ Status Log::check_truncation(Offset offset, LeaderEpoch epoch) const {
 void Log::refresh_set_aside() {
   if (!has_set_aside_records()) return;
   local_.jobs().submit(
-      JobThread::kNoSync, [this]() KZ_REQUIRES(job_mutex()) { return set_aside_.refresh(); }, ChangeDone());
+      JobThread::kDisk, [this]() KZ_REQUIRES(job_mutex()) { return set_aside_.refresh(); }, ChangeDone());
 }
 
 }  // namespace kz::storage

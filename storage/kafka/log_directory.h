@@ -118,8 +118,8 @@ class LogDirectory {
   Mutex submit_mutex_;
   std::atomic<bool> draining_{false};      // set under submit_mutex_
   std::unique_ptr<DiskPool> pool_;         // syncs, snapshots, removals
-  std::unique_ptr<DiskPool> job_pool_;     // truncations, segment swaps
-  std::unique_ptr<DiskPool> write_pool_;   // the appends that no reactor does, and retention
+  std::unique_ptr<DiskPool> job_pool_;     // retention, truncations, segment swaps
+  std::unique_ptr<DiskPool> write_pool_;   // the appends that no reactor does
   std::unique_ptr<DiskPool> read_pool_;    // prefetches
   std::unique_ptr<DiskPool> search_pool_;  // searches by time
   std::unique_ptr<DiskPool> change_pool_;  // creates and removes logs

@@ -44,7 +44,6 @@ void LogJobQueue::drain(Writer writer) {
   for (bool more = true; more;) {
     const JobThread thread = first_job_thread();
     if (thread == JobThread::kAppend && ++appends > appends_max && hand_off_to(Writer::kWriteThread)) return;
-    if (thread == JobThread::kNoSync && writer != Writer::kWriteThread && hand_off_to(Writer::kWriteThread)) return;
     if (thread == JobThread::kDisk && writer != Writer::kDiskThread && hand_off_to(Writer::kDiskThread)) return;
     const auto job = run_first_job();
     if (!job) continue;

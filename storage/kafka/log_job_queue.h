@@ -23,8 +23,7 @@ namespace kz::storage {
 enum class JobThread : uint8_t {
   kAny,     // the job accesses no files
   kAppend,  // it writes to the page cache: a reactor between its events (DeferWrite), or else the write thread
-  kNoSync,  // it lists, renames or deletes files: the write thread, which never waits for a sync
-  kDisk,    // it syncs or reads files: a thread of LogEnvironment::job_pool
+  kDisk,    // it syncs, renames, deletes or reads files: a thread of LogEnvironment::job_pool
 };
 
 // Returns a reference that keeps a log and all its parts alive. A job on another thread holds one.

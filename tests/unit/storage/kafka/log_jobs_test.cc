@@ -257,6 +257,19 @@ TEST_CASE("truncation above the high watermark preserves the last stable offset"
   CHECK(log->last_stable_offset() == 6);  // without waiting for another append
 }
 
+TEST_CASE("retention does not run on the write thread, which all logs of a directory share") {
+  LogFixture f;
+  auto log = f.create();
+  int queued = 0;
+  f.environment->write_pool = [&](auto) { return ++queued < 0; };
+  f.environment->job_pool = [](auto job) {
+    job();
+    return true;
+  };
+  log->delete_old_segments(at(kTime));
+  CHECK(queued == 0);
+}
+
 TEST_CASE("an append behind a job does not wait for the syncs of other logs") {
   LogFixture f;
   auto log = f.create();
@@ -266,12 +279,9 @@ TEST_CASE("an append behind a job does not wait for the syncs of other logs") {
     return true;
   };
   f.environment->background = busy;
-  SUBCASE("retention") {
-    f.environment->job_pool = busy;
-    log->delete_old_segments(at(kTime));
-  }
+  f.environment->job_pool = idle;
+  SUBCASE("retention") { log->delete_old_segments(at(kTime)); }
   SUBCASE("truncation") {
-    f.environment->job_pool = idle;
     log->truncate_to(0, -1, [](Status) {});
   }
   log->append_as_leader(batch_of(1), 0, AppendOrigin::kClient, 9, at(kTime), [](AppendResult) {});
