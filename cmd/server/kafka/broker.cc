@@ -528,7 +528,10 @@ Task<> BrokerServer::Impl::stop_all(bool clean, std::move_only_function<void()> 
   if (clean && serving_ && !cut_off && loaded_->config.controlled_shutdown_enable) {
     log_.info("Starting controlled shutdown");
     peers_->begin_shutdown();
-    const Duration limit = std::max<Duration>(ms(30'000), 2 * member_->controlled_shutdown_period());
+    // The other half of the shutdown's time is for closing the logs.
+    const Duration half_timeout = ms(std::min<int64_t>(loaded_->config.kz_shutdown_timeout_ms, INT32_MAX) / 2);
+    const Duration limit =
+        std::min(std::max<Duration>(ms(30'000), 2 * member_->controlled_shutdown_period()), half_timeout);
     auto leaving = await<bool>(*home_, control_, limit, [this](auto left) {
       member_->controlled_shutdown([d = std::move(left)]() mutable { d(true); });
     });

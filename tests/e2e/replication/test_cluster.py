@@ -12,7 +12,7 @@ import pytest
 
 import kzlib
 from kzlib.kafka import kafkawire
-from kzlib.kafka.cluster import Cluster
+from kzlib.kafka.cluster import Cluster, controller_id
 from kzlib.kafka.load import Load
 
 
@@ -151,6 +151,17 @@ def test_controlled_shutdown_reports_an_unreachable_controller(kz, tmp_path):
         log = other.process.output()
         assert f"the controller could not be reached (broker {controller.id})" in log, log
         assert "the controller returned" not in log, log
+
+
+@pytest.mark.slow
+def test_controlled_shutdown_leaves_time_to_close_the_logs(kz, tmp_path):
+    extra = "controller.socket.timeout.ms=500\ncontrolled.shutdown.max.retries=1000\nkz.shutdown.timeout.ms=24000\n"
+    with contextlib.closing(Cluster(kz, tmp_path, ("kz", "kz"), extra)) as cluster:
+        controller = cluster.brokers[controller_id(cluster)]
+        other = cluster.brokers[1 - controller.id]
+        controller.process.kill(signal.SIGSTOP)
+        assert other.stop() == 143
+        assert (other.data / ".kafka_cleanshutdown").exists()
 
 
 def test_a_stopping_controller_gives_up_its_role_before_it_syncs_its_logs(kz, tmp_path):
