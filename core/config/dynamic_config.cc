@@ -38,8 +38,9 @@ bool needs_broker_id(std::string_view name, const ConfigKey& key) {
 }
 
 // A limit of 0 is usually meant as "no limit". It would reject every connection, also the one that could undo it.
-bool rejects_all_connections(const ConfigKey& key, const std::string& value) {
-  if (!listener_limit_key(key.name)) return false;
+// With a listener's prefix, it is a way to close that listener.
+bool rejects_all_connections(std::string_view name, const ConfigKey& key, const std::string& value) {
+  if (!listener_limit_key(key.name) || !listener_config_base(name).empty()) return false;
   const auto parsed = parse_config(key, value);
   return parsed && std::get<int64_t>(*parsed) == 0;
 }
@@ -57,7 +58,7 @@ ConfigMap individually_valid(const ConfigMap& stored, bool per_broker, BrokerCon
     if (!key || (key->dynamic == ConfigDynamic::kReadOnly && !of_listener) || !parse_config(*key, value) ||
         first_variable(value)) {
       ignored_keys[name] = kNotDynamic;
-    } else if (rejects_all_connections(*key, value)) {
+    } else if (rejects_all_connections(name, *key, value)) {
       ignored_keys[name] = kZeroLimit;
     } else if (lacks_listener_prefix(name)) {
       ignored_keys[name] = "it is dynamic only with the prefix listener.name.NAME.";
@@ -340,7 +341,7 @@ Fallible<void> BrokerConfigs::validate_dynamic(const ConfigMap& properties, bool
                      "specify the value directly");
     }
     KZ_RETURN_IF_ERROR(parse_config(*key, value));
-    if (rejects_all_connections(*key, value)) return failure(name + ": " + std::string(kZeroLimit));
+    if (rejects_all_connections(name, *key, value)) return failure(name + ": " + std::string(kZeroLimit));
   }
   if (!per_broker && !broker_only.empty()) {
     return failure("Cannot update these configs at default cluster level, broker id must be specified: " +

@@ -26,9 +26,9 @@ TEST_CASE("an invalid dynamic value is rejected; if already stored, only that ke
 }
 
 TEST_CASE("a dynamic connection limit of 0 is rejected, and ignored if it is stored") {
-  for (const std::string key : {"max.connections", "max.connection.creation.rate", "listener.name.a.max.connections",
-                                "listener.name.a.max.connection.creation.rate"}) {
+  for (const std::string key : {"max.connections", "max.connection.creation.rate"}) {
     for (const bool own : {false, true}) {
+      CHECK(BrokerConfigs::validate_dynamic({{"listener.name.a." + key, "0"}}, own));  // closes that listener
       CHECK(BrokerConfigs::validate_dynamic({{key, "1"}}, own));
       CHECK_FALSE(BrokerConfigs::validate_dynamic({{key, "00"}}, own));
       BrokerConfigs configs(ConfigMap{{"zookeeper.connect", "z"}});
