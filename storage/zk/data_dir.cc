@@ -287,7 +287,8 @@ DataDirResult<void> DataDir::replay(kz::zk::Database& database, Recovery& recove
         {Errc::kCorrupt, "snapshots", 0},
         "Snapshot {}/snapshot.{} cannot be read, and the log does not contain its transactions. Restore it from a "
         "backup, or, in an ensemble, move {} away so that the leader sends a new snapshot",
-        snapshot_dir_, hex(*unreadable_.rbegin()), snapshot_dir_);
+        snapshot_dir_, hex(*unreadable_.rbegin()),
+        log_dir_ == snapshot_dir_ ? log_dir_ : snapshot_dir_ + " and " + log_dir_);
   }
 
   recovery.txn_bytes = reader->bytes();
