@@ -587,7 +587,7 @@ size_t FinalRequestProcessor::estimate_response_bytes(ServerCnxn& c, OpCode op, 
       return scratch_.size() + c.round.written +
              (op == OpCode::kGetEphemerals ? kResponseOverheadBytes * database_.tree.ephemeral_count() : 0);
     case OpCode::kGetAllChildrenNumber:
-      return 4 * database_.tree.node_count() + c.round.written;
+      return kResponseOverheadBytes * database_.tree.node_count() + c.round.written;
     default:
       return 0;
   }
