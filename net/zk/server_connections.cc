@@ -146,7 +146,12 @@ class ZkConnection final : public Connection {
     monitor_liveness();
   }
 
-  int64_t bytes_sent() const { return static_cast<int64_t>(bytes_queued_) - static_cast<int64_t>(bytes_to_send()); }
+  // Leaves out the kernel's buffer, which takes more only after a large part of it has drained.
+  int64_t bytes_sent() const {
+    int in_kernel = 0;
+    if (::ioctl(fd_, TIOCOUTQ, &in_kernel) != 0) in_kernel = 0;
+    return static_cast<int64_t>(bytes_queued_) - static_cast<int64_t>(bytes_to_send()) - in_kernel;
+  }
 
   void on_starved() override {
     const auto owner = owner_.lock();
