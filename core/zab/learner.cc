@@ -171,7 +171,8 @@ void Learner::on_sync_kind(const QuorumPacket& packet, Effects& out) {
       out.emplace_back(ReceiveSnapshot{packet.zxid});
       return;
     case PacketType::kTrunc:
-      if (proposed_config_version_ > packet.zxid) proposed_config_version_ = 0;
+      if (proposed_config_version_ > packet.zxid)
+        abandoned_config_version_ = std::exchange(proposed_config_version_, 0);
       enter_phase(Phase::kLoading);
       apply_at_once_ = true;
       truncating_ = true;
@@ -218,7 +219,8 @@ bool Learner::accept_next_zxid(Zxid zxid, Effects& out) {
     return false;
   }
   // If the leader's history skips the proposed configuration, that proposal was abandoned.
-  if (last_seen_ < proposed_config_version_ && proposed_config_version_ < zxid) proposed_config_version_ = 0;
+  if (last_seen_ < proposed_config_version_ && proposed_config_version_ < zxid)
+    abandoned_config_version_ = std::exchange(proposed_config_version_, 0);
   last_seen_ = zxid;
   return true;
 }

@@ -60,6 +60,8 @@ class Learner {
   LinkId link() const { return link_; }
   // Returns the logged but undelivered transactions in zxid order. They are applied when the role ends.
   const std::deque<LoggedTxn>& in_log() const { return logged_; }
+  // The version of a proposed configuration that the leader's history does not have, or 0.
+  int64_t abandoned_config_version() const { return abandoned_config_version_; }
 
  private:
   enum class Phase {
@@ -123,9 +125,10 @@ class Learner {
   // The commits received before UPTODATE, in order, each with its designated leader if it has one.
   std::deque<std::pair<Zxid, std::optional<ServerId>>> committed_early_;
   std::optional<zk::QuorumConfig> leader_config_;  // from NEWLEADER; committed by UPTODATE
-  int64_t proposed_config_version_;                // the last reconfiguration in the log; 0: none
-  std::deque<Zxid> unacked_;                       // appended, and acknowledged when durable
-  Zxid history_end_ = 0;                           // must be durable before NEWLEADER is acknowledged
+  int64_t abandoned_config_version_ = 0;
+  int64_t proposed_config_version_;  // the last reconfiguration in the log; 0: none
+  std::deque<Zxid> unacked_;         // appended, and acknowledged when durable
+  Zxid history_end_ = 0;             // must be durable before NEWLEADER is acknowledged
   Zxid appended_ = 0;
   Zxid durable_ = 0;
   Zxid last_seen_ = 0;

@@ -284,6 +284,12 @@ void QuorumPeer::leave(std::string reason, Effects& out) {
   to_apply_.clear();
   if (leader_) to_apply_ = leader_->in_log();
   if (learner_) to_apply_.assign(learner_->in_log().begin(), learner_->in_log().end());
+  // The received history is about to be saved. Its zxids would make an abandoned proposal look as if it were logged.
+  if (learner_ && last_seen_.version > config_.version && last_seen_.version == learner_->abandoned_config_version() &&
+      !promoted()) {
+    note_seen(config_);
+    out.emplace_back(SeenConfig{config_});
+  }
   leader_.reset();
   observer_master_.reset();
   learner_.reset();

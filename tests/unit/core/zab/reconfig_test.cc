@@ -457,6 +457,33 @@ TEST_CASE("a proposed configuration that was saved but not logged is forgotten")
   CHECK(all<SeenConfig>(out)[0].config.version == in_force.version);
 }
 
+TEST_CASE("a proposed configuration that was truncated is forgotten even if NEWLEADER never comes") {
+  CommittedLog committed;
+  PeerOptions o;
+  o.self = 1;
+  o.reconfig_enabled = true;
+  const auto in_force = members({1, 2, 3}, {}, 0x400000000);
+  QuorumPeer peer(o, in_force, QuorumPeer::Durable{4, 4, 0x400000002}, committed, members({1, 2}, {}, 0x400000002));
+  Effects out;
+  peer.start(kNow, out);
+  election::Notification n;
+  n.vote = {3, 0x400000001, 1, 5};
+  n.state = election::ServerState::kLeading;
+  peer.on_notification(3, n, kNow, out);
+  n.state = election::ServerState::kFollowing;
+  peer.on_notification(2, n, kNow, out);
+  REQUIRE(peer.state() == election::ServerState::kFollowing);
+
+  peer.on_link_open(9, kNow, out);
+  peer.on_packet(9, packet(PacketType::kLeaderInfo, make_zxid(5, 0), encode_i32(kProtocolVersion)), kNow, out);
+  peer.on_epoch_written(5, -1, kNow, out);
+  peer.on_packet(9, packet(PacketType::kTrunc, 0x400000001), kNow, out);
+  peer.on_truncated(true, 0x400000001, kNow, out);
+  REQUIRE(peer.last_seen().version == 0x400000002);
+  peer.on_link_closed(9, kNow, out);
+  CHECK(peer.last_seen().version == in_force.version);
+}
+
 TEST_CASE("NEWLEADER overrides a proposed configuration that is not in the leader's history") {
   for (const bool later_writes : {false, true}) {
     LearnerOptions o;
