@@ -440,6 +440,22 @@ Result<int> LocalLog::delete_by_retention(Now now) {
   return static_cast<int>(deleted);
 }
 
+// Retention begins with the oldest segment, and stops at the first one that it keeps.
+bool LocalLog::retention_has_work(Now now) {
+  {
+    MutexLock lock(mutex());
+    if (retention_due_) return true;  // no cleaning pass begins until this check has run
+  }
+
+  const SegmentList segments = segments_.list();
+  Segment& oldest = *segments.front();
+  if (segments.size() > 1 && segments[1]->base() <= segments_.start_offset()) return true;
+  const LogConfig config = *this->config();
+  if (!config.del || (segments.size() == 1 && oldest.size() == 0)) return false;
+  return (config.retention_bytes >= 0 && segments_.size_bytes() - oldest.size() >= config.retention_bytes) ||
+         (config.retention_ms >= 0 && now.wall_ms - oldest.largest_timestamp() > config.retention_ms);
+}
+
 // Runs the destructive part of a truncation. A partly truncated log can be neither served nor retried, so any error
 // becomes kIo, which takes the directory offline until recovery. On success, call finish_truncation().
 Status LocalLog::run_irreversibly(const std::function<Status()>& truncate_files) {

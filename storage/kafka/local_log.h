@@ -69,6 +69,8 @@ class LocalLog {
   // Deletes the oldest segments according to the retention settings, and returns their number. During a cleaning pass,
   // it deletes none; see end_cleaning().
   Result<int> delete_by_retention(Now now) KZ_REQUIRES(job_mutex()) KZ_EXCLUDES(flusher_.flush_mutex_, mutex());
+  // Returns false if delete_by_retention() would do nothing now. Needs no job, but may access a file.
+  bool retention_has_work(Now now) KZ_EXCLUDES(mutex());
   // Removes the records from `offset` on, which must not be below the first segment.
   Status truncate(Offset offset) KZ_REQUIRES(job_mutex()) KZ_EXCLUDES(flusher_.flush_mutex_, mutex());
   // Removes all records and restarts the log at `offset`.

@@ -592,6 +592,9 @@ Status Log::set_log_start_offset(Offset offset) {
 }
 
 void Log::delete_old_segments(Now now, std::move_only_function<void(Result<int>)> done) {
+  // Appends would wait behind the job, and the job behind the slow ones of other logs.
+  if (set_aside_.empty() && !local_.retention_has_work(now)) return done ? done(0) : void();
+
   const auto work = [this, now]() KZ_REQUIRES(job_mutex()) -> Result<int> {
     if (local_.is_closed_or_offline()) return 0;
     set_aside_.review(config(), now);

@@ -112,7 +112,8 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   Status close() { return local_.close(); }
   // Makes all later operations fail, because the log directory has failed. Performs no I/O.
   void set_offline() { local_.segments().set_offline(); }
-  // Queues LocalLog::delete_by_retention(), and expires set-aside data. `done` is optional.
+  // Queues LocalLog::delete_by_retention(), and expires set-aside data, unless there is nothing to do. `done` is
+  // optional.
   void delete_old_segments(Now now, std::move_only_function<void(Result<int>)> done = {});
   // Queues LocalLog::swap_in().
   void replace_segments(SegmentList old, std::shared_ptr<Segment> cleaned, uint64_t truncation_count, ChangeDone done);

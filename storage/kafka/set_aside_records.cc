@@ -49,11 +49,13 @@ Status SetAsideRecords::refresh() {
   return {};
 }
 
+bool SetAsideRecords::empty() const {
+  MutexLock lock(segments_.mutex_);
+  return set_aside_.committed.empty() && set_aside_.others == 0;
+}
+
 void SetAsideRecords::review(const LogConfig& config, Now now) {
-  {
-    MutexLock lock(segments_.mutex_);
-    if (set_aside_.committed.empty() && set_aside_.others == 0) return;
-  }
+  if (empty()) return;
   const auto limit = [&](int64_t value) { return config.del && value >= 0 ? std::optional(value) : std::nullopt; };
   Status ok = expire_set_aside(segments_.fs(), segments_.dir(), now.wall_ms, limit(config.retention_ms),
                                limit(config.retention_bytes));

@@ -15,6 +15,7 @@ class SetAsideRecords {
   Status save_from(Offset offset, SetAsideKind kind, Offset committed_end) KZ_REQUIRES(&LogJobQueue::job_mutex_);
   // The paths of the set-aside directories with committed records. Performs no I/O.
   std::vector<std::string> committed() const KZ_EXCLUDES(&LogSegments::mutex_);
+  bool empty() const KZ_EXCLUDES(&LogSegments::mutex_);  // whether there is no set-aside data of any kind
   Status refresh() KZ_REQUIRES(&LogJobQueue::job_mutex_) KZ_EXCLUDES(&LogSegments::mutex_);  // lists the directory
   // Applies retention to set-aside data, and warns about the committed records.
   void review(const LogConfig& config, Now now) KZ_REQUIRES(&LogJobQueue::job_mutex_);

@@ -55,12 +55,10 @@ TEST_CASE("log changes are queued in order without blocking the caller") {
   log->fence(2, [&](Offset end) { results.push_back("ends at " + std::to_string(end)); });
   log->truncate_to(2, 2, [&](Status s) { results.push_back(s ? "truncated" : "not truncated"); });
   log->append_as_follower(fetched(2, 3, 2), 2, at(kTime), appended);
-  log->delete_old_segments(at(kTime), [&](Result<int> r) { results.push_back(r ? "retention" : "failed"); });
   CHECK(results.empty());
   f.run();
   // The leader appends were still queued when the replica resigned, so they are rejected.
-  CHECK(results ==
-        std::vector<std::string>{"leads from 0", "rejected", "rejected", "ends at 0", "truncated", "2", "retention"});
+  CHECK(results == std::vector<std::string>{"leads from 0", "rejected", "rejected", "ends at 0", "truncated", "2"});
   CHECK(log->log_end_offset() == 5);
 }
 
@@ -259,7 +257,9 @@ TEST_CASE("truncation above the high watermark preserves the last stable offset"
 
 TEST_CASE("retention does not run on the write thread, which all logs of a directory share") {
   LogFixture f;
+  f.config.retention_bytes = 0;
   auto log = f.create();
+  REQUIRE(append(*log, batch_of(1)));
   int queued = 0;
   f.environment->write_pool = [&](auto) { return ++queued < 0; };
   f.environment->job_pool = [](auto job) {
@@ -280,7 +280,10 @@ TEST_CASE("an append behind a job does not wait for the syncs of other logs") {
   };
   f.environment->background = busy;
   f.environment->job_pool = idle;
-  SUBCASE("retention") { log->delete_old_segments(at(kTime)); }
+  SUBCASE("a retention check that has nothing to delete") {
+    f.environment->job_pool = busy;
+    log->delete_old_segments(at(kTime));
+  }
   SUBCASE("truncation") {
     log->truncate_to(0, -1, [](Status) {});
   }
