@@ -127,10 +127,7 @@ void begin_after_skipped(const std::string& host, std::vector<Address>& addresse
   const auto skipped = all.skipped.find({host, addresses.front().port()});
   if (skipped == all.skipped.end()) return;
   const auto failed = std::ranges::find(addresses, skipped->second, &Address::ip);
-  if (failed == addresses.end()) return;
-  std::ranges::rotate(addresses, failed);
-  // /etc/hosts may list it more than once.
-  std::ranges::stable_partition(addresses, [&](const Address& address) { return address.ip() != skipped->second; });
+  if (failed != addresses.end()) std::ranges::rotate(addresses, failed + 1);
 }
 
 }  // namespace

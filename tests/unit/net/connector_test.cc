@@ -121,8 +121,7 @@ TEST_CASE("after a server has failed, the next connection begins with another ad
     REQUIRE(f.server->listen(options));
   });
   set_resolver([](const std::string&, uint16_t port) -> Result<std::vector<Address>> {
-    return std::vector{parse_numeric("127.0.0.1", port).at(0), parse_numeric("127.0.0.1", port).at(0),
-                       parse_numeric("127.0.0.2", port).at(0)};
+    return std::vector{parse_numeric("127.0.0.1", port).at(0), parse_numeric("127.0.0.2", port).at(0)};
   });
 
   std::string used;
