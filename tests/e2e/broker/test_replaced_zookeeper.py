@@ -52,9 +52,11 @@ def raise_zxid(directory):
     (directory / "zkdata/version-2/acceptedEpoch").write_text("100")
 
 
-@pytest.mark.parametrize("zxid", ["higher", pytest.param("lower", marks=pytest.mark.slow)])
+# The right data has the session that the broker has given up, which must expire.
+@pytest.mark.slow
+@pytest.mark.parametrize("zxid", ["higher", "lower"])
 def test_broker_keeps_its_settings_while_zookeeper_has_an_older_backup(kz, tmp_path, zookeeper, zxid):
-    cluster = start_broker(kz, tmp_path, zookeeper, SHORT_SESSION if zxid == "lower" else "")
+    cluster = start_broker(kz, tmp_path, zookeeper, SHORT_SESSION)
     try:
         cluster.create_topic("t", 1, 1, "--config", "retention.ms=1000")
         backup = back_up(zookeeper, tmp_path / "backup")
