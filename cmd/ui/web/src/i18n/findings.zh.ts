@@ -37,7 +37,8 @@ export const findingsZh: Record<string, string> = {
     "ZooKeeper 中现在是 Kafka 集群 {other}，而此 Broker 属于 {own}：{*cause}；{*remedy}",
   "ZooKeeper has older data than this broker has seen: changes of {path} are missing; {*remedy}":
     "ZooKeeper 的数据比此 Broker 见过的旧：缺少 {path} 的变更；{*remedy}",
-  "it has lost its data, or a different server is running at its address": "它丢失了数据，或者该地址上运行的是另一个实例",
+  "it has lost its data, or a different server is running at its address":
+    "它丢失了数据，或者该地址上运行的是另一个实例",
   "put back ZooKeeper's latest dataDir, and the brokers rejoin automatically. If only an older backup is left, stop all brokers, restore it and only then start them; see `Restore only ZooKeeper` in the documentation. Until then they keep serving their partitions, but topics cannot be created or changed":
     "请放回 ZooKeeper 最新的 dataDir，Broker 会自动重新加入。如果只剩较旧的备份，请先停止所有 Broker，恢复备份后再启动，详见文档中的 `Restore only ZooKeeper`。在此之前，现有分区仍可读写，但无法创建或修改主题",
 
