@@ -139,8 +139,11 @@ void ZkSession::on_frame(const Slice& bytes, TimePoint now, Output& out) {
     return;
   }
 
-  // The zxid of a server that may yet be rejected would lock this client out of the right ones.
-  if (connected()) last_zxid_ = std::max(last_zxid_, zxid);
+  // The zxid of a server that may yet be rejected would lock this client out of the right ones. So would the start of
+  // an epoch, which only its leader reports until the first transaction. A client that checks its servers reads after
+  // every election, and can do without that zxid, because its check syncs with the leader.
+  const bool starts_epoch = static_cast<uint32_t>(zxid) == 0;
+  if (connected() && !(checks_servers_ && starts_epoch)) last_zxid_ = std::max(last_zxid_, zxid);
   on_reply(xid, err, bytes.sub(r.position()), out);
 }
 

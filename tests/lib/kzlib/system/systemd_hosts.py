@@ -206,5 +206,11 @@ class SystemdHosts:
     def __enter__(self):
         return self
 
-    def __exit__(self, *_):
-        self.lab.close()
+    def __exit__(self, error, *_):
+        """After an error, prints the end of each running host's journal, which disappears with the host."""
+        try:
+            for host in self if error else ():
+                if host.process.alive():
+                    print(f"==== {host.name}\n{host.journal('--lines=500')}")
+        finally:
+            self.lab.close()

@@ -100,6 +100,19 @@ TEST_CASE("a connect string has hosts, ports and a chroot") {
   CHECK_FALSE(parse_zk_connect("a:70000"));
 }
 
+TEST_CASE("a client that checks its servers can move from a new leader to a follower") {
+  ZkClientFixture f;
+  f.client->set_server_check([&] { f.client->accept_server(); });
+  f.up();
+  for (const Zxid zxid : {0x1'0000'0095, 0x2'0000'0000}) {
+    f.client->exists("/x", {}, [](KeeperCode, const zk::Stat&) {});
+    f.reply(f.requests.back().xid, zxid, KeeperCode::kNoNode);
+  }
+
+  // A follower rejects a client that has seen more than the last transaction.
+  CHECK(f.client->last_zxid() == 0x1'0000'0095);
+}
+
 TEST_CASE("operations wait for the session and complete in order") {
   ZkClientFixture f;
   std::vector<std::string> log;
