@@ -21,6 +21,7 @@
 
 #include "cmd/process/end_signal.h"
 #include "cmd/process/idle_memory.h"
+#include "cmd/process/logging.h"
 #include "core/base/log.h"
 #include "core/text/number.h"
 #include "storage/fs.h"
@@ -117,8 +118,8 @@ void Daemon::report_waiting(const std::string& what) {
 }
 
 void Daemon::report_serving() {
-  if (fd_) (void)write_whole(fd_.get(), &kServingMarker, 1);
-  fd_.reset();
+  // The launcher and the script that called it read the log as soon as they learn of the start.
+  if (fd_) after_logging([pipe = std::move(fd_)] { (void)write_whole(pipe.get(), &kServingMarker, 1); });
 }
 
 Daemon::State Daemon::wait(int starting_ms, int waiting_ms) {

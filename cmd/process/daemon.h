@@ -31,7 +31,7 @@ class Daemon {
 
   // In the daemon: reports a dependency that may block startup for a long time, e.g. "ZooKeeper at localhost:2181".
   void report_waiting(const std::string& what);
-  // In the daemon: reports that startup is complete.
+  // In the daemon: reports that startup is complete, as soon as the log says so too. Does not block.
   void report_serving();
 
   enum class State {

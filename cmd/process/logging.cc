@@ -114,6 +114,13 @@ class LogQueue {
     wake_.notify_one();
   }
 
+  // See after_logging().
+  void call_when_written(std::move_only_function<void()> function) {
+    const std::lock_guard lock(mutex_);
+    queued_.then.push_back(std::move(function));
+    wake_.notify_one();
+  }
+
   // Returns when the queued lines have been written.
   void stop() {
     if (const std::lock_guard lock(mutex_); std::exchange(stopped_, true)) return;
@@ -134,6 +141,7 @@ class LogQueue {
     std::deque<Entry> audit, other;
     size_t other_bytes = 0;
     uint64_t dropped = 0;
+    std::vector<std::move_only_function<void()>> then;
 
     bool empty() const { return audit.empty() && other.empty(); }
     void make_room() {
@@ -147,11 +155,12 @@ class LogQueue {
   void run() {
     while (true) {
       std::unique_lock lock(mutex_);
-      wake_.wait(lock, [this] { return stopped_ || !queued_.empty(); });
-      if (queued_.empty()) return;
+      wake_.wait(lock, [this] { return stopped_ || !queued_.empty() || !queued_.then.empty(); });
+      if (queued_.empty() && queued_.then.empty()) return;
       Batch batch = std::exchange(queued_, {});
       lock.unlock();
       write(batch);
+      for (auto& function : batch.then) function();
     }
   }
 
@@ -387,6 +396,8 @@ void start_tool_logging(LogLayout layout, log::Level level) {
     log::Logger("kz").warn("{}", warning);
   install(tool_log_settings().levels);
 }
+
+void after_logging(std::move_only_function<void()> function) { g_log_queue->call_when_written(std::move(function)); }
 
 void stop_logging() {
   log::set_sink(nullptr);

@@ -1,6 +1,7 @@
 // Log destinations and layouts. Servers log through an asynchronous sink, so that a reactor never blocks on a disk or
 // terminal. The sink counts the lines that it drops. Tools write to stderr synchronously.
 #pragma once
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -74,6 +75,8 @@ struct ToolLogSettings {
   std::string warning;
 };
 ToolLogSettings& tool_log_settings();
+// Calls the function on the logger's thread once the lines logged so far are written. Requires start_server_logging().
+void after_logging(std::move_only_function<void()> function);
 // Flushes the queued lines. Call this before exiting.
 void stop_logging();
 // Returns the current local time as "2023-02-07 12:00:00,000".

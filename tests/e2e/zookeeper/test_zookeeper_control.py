@@ -98,6 +98,25 @@ def test_start_status_stop(kz, home):
     assert p.stdout.endswith("Error contacting service. It is probably not running.\n")
 
 
+def test_the_log_is_written_when_start_returns(home):
+    """strace delays each write to the log."""
+    kzlib.require("strace")
+    slow = (
+        "strace",
+        "-f",
+        "-o/dev/null",
+        "-P",
+        home.out_file.resolve(),
+        "-etrace=write",
+        "-einject=write:delay_enter=50ms",
+    )
+    home.out_file.parent.mkdir()
+    home.out_file.touch()
+    script = '"$1" start; cat "$2"; "$1" stop'
+    p = run(*slow, "sh", "-c", script, "sh", home.script, home.out_file, env=home.env, check=0)
+    assert "Serving clients on port" in p.stdout
+
+
 def test_status_does_not_take_the_start_of_an_invalid_port_for_the_port(home):
     home.config.write_text(f"dataDir={home.data}\nsecureClientPort={home.port}x1\n")
     p = home("status")
