@@ -1,4 +1,7 @@
 // Tests races between a log's file operations and another thread. A WatchedFs hook plays the other thread.
+#include <unistd.h>
+
+#include <atomic>
 #include <thread>
 
 #include "storage/kafka/names.h"
@@ -182,9 +185,16 @@ TEST_CASE("races: a log's syncs block neither its indexes nor a truncation that 
 TEST_CASE("races: a deletion that waits for a log's sync does not block its jobs") {
   Raced f;
   std::thread deletion;
+  std::atomic<pid_t> thread_id = 0;
   once(f.watched.before_sync, [&] {
-    deletion = std::thread([&] { CHECK(f.log->local().rename_for_deletion("t-0.0123-delete")); });
-    std::this_thread::sleep_for(std::chrono::milliseconds(20));
+    deletion = std::thread([&] {
+      thread_id = ::gettid();
+      CHECK(f.log->local().rename_for_deletion("t-0.0123-delete"));
+    });
+    // The thread sleeps only when it waits for the lock that the sync holds.
+    while (
+        !posix_fs().read_file(fmt::format("/proc/self/task/{}/stat", thread_id.load())).value_or("").contains(") S "))
+      std::this_thread::yield();
     f.log->fence(100, {});
   });
   REQUIRE(f.log->flush());
