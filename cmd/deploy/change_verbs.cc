@@ -5,7 +5,6 @@
 
 #include <utility>
 
-#include "cmd/deploy/apache_verbs.h"
 #include "cmd/deploy/operations/apply.h"
 #include "cmd/deploy/operations/lifecycle.h"
 #include "cmd/deploy/operations/remove_host.h"
@@ -75,7 +74,6 @@ Fallible<int> run_apply(const VerbCall& call) {
 }
 
 Fallible<int> run_rollback(const VerbCall& call) {
-  if (call.options.has("apache")) return run_return_to_apache(call);
   KZ_TRY(ClusterSpec spec, call.load_spec());
   KZ_TRY(const bool changed, roll_back_cluster(*call.connect(std::move(spec)), apply_options(call)));
   call.frontend.print(

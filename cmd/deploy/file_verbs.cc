@@ -58,7 +58,7 @@ Fallible<int> run_init(const VerbCall& call) {
 
 Fallible<int> run_render(const VerbCall& call) {
   KZ_TRY(const ClusterSpec spec, call.load_valid_spec());
-  KZ_TRY(const auto files, rendered_files(spec));
+  const auto files = rendered_files(spec);
   for (const auto& [relative, contents] : files) {
     const std::string path = call.arguments.front() + "/" + relative;
     KZ_RETURN_IF_ERROR(make_directory(normal_absolute_path(storage::parent_directory(path))));

@@ -11,7 +11,6 @@
 #include "cmd/deploy/operations/ensemble.h"
 #include "cmd/deploy/operations/remove_host.h"
 #include "cmd/deploy/operations/survey.h"
-#include "cmd/deploy/planning/apache_release.h"
 #include "cmd/deploy/planning/identity.h"
 #include "cmd/deploy/planning/preflight.h"
 #include "cmd/deploy/planning/spec_rules.h"
@@ -145,22 +144,15 @@ class HostReplacement {
   }
 
   Fallible<void> check_hosts_allow(Deployment& deployment, const ClusterFacts& facts) const {
-    const ClusterSpec& spec = deployment.spec();
     KZ_RETURN_IF_ERROR(require_other_hosts(deployment, old_));
     if (facts.hosts.contains(old_)) KZ_RETURN_IF_ERROR(check_keeps_authority(deployment, old_));
     const HostSpec& old_host = deployment.host(old_);
     for (const Role role : kRoles) {
-      if (!old_host.has(role)) continue;
-      KZ_RETURN_IF_ERROR(check_adopted_removal(spec, facts, old_host, role));
-      if (deployment.host(new_).has(role)) continue;
+      if (!old_host.has(role) || deployment.host(new_).has(role)) continue;
       return failure(fmt::format("{} has no {}-id, so it cannot replace {}", new_, role_name(role), old_),
                      "add the key to its table, or use `kz deploy remove`");
     }
-    // The phases would check the new ZooKeeper server only after the replicas have moved.
-    KZ_TRY(const Targets targets, wanted_releases(spec, facts));
-    cmd::Findings findings;
-    check_adopted_targets(spec, facts, targets, findings);
-    return reject_only_problems(call_.frontend, findings);
+    return {};
   }
 
   // Checks, asks, and adds the new host to the file.
@@ -184,8 +176,7 @@ class HostReplacement {
       HostNames members = deployment->reachable(Role::kZooKeeper);
       std::erase(members, old_);
       const auto lists_new = [&](const std::string& name) {
-        return server_membership(spec, facts, deployment->host(name))
-            .servers.contains(deployment->host(new_).zookeeper->id);
+        return server_membership(facts, name).servers.contains(deployment->host(new_).zookeeper->id);
       };
       zookeeper_added_ = added.zookeeper.current || std::ranges::any_of(members, lists_new);
       zookeeper_joined_ = std::ranges::all_of(members, lists_new);

@@ -33,16 +33,12 @@ constexpr std::string_view kTopLevelKeys[] = {
     "name", "deploy-id", "cluster-id", "ca-sha256", "kz",   "secure", "certificate-days", "zookeeper-chroot",
     "ssh",  "defaults",  "zookeeper",  "kafka",     "hosts"};
 constexpr std::string_view kSshTableKeys[] = {"user", "port", "options", "sudo"};
-constexpr std::string_view kApacheTableKeys[] = {"config",    "home",        "unit",      "user",
-                                                 "directory", "environment", "overrides", "finished"};
 constexpr std::string_view kMachineKeys[] = {"address", "ssh", "local", "user", "service", "install-dir"};
-constexpr std::string_view kBrokerHostKeys[] = {"broker-id",     "rack",  "log-dirs",     "port",
-                                                "internal-port", "kafka", "apache-broker"};
-constexpr std::string_view kZooKeeperHostKeys[] = {"zookeeper-id",   "observer",        "zookeeper-dir",
-                                                   "zookeeper-port", "quorum-port",     "election-port",
-                                                   "zookeeper",      "apache-zookeeper"};
+constexpr std::string_view kBrokerHostKeys[] = {"broker-id", "rack", "log-dirs", "port", "internal-port", "kafka"};
+constexpr std::string_view kZooKeeperHostKeys[] = {"zookeeper-id", "observer",      "zookeeper-dir", "zookeeper-port",
+                                                   "quorum-port",  "election-port", "zookeeper"};
 // These identify one host, so [defaults] cannot have them.
-constexpr std::string_view kIdentityKeys[] = {"ssh", "broker-id", "zookeeper-id", "apache-broker", "apache-zookeeper"};
+constexpr std::string_view kIdentityKeys[] = {"ssh", "broker-id", "zookeeper-id"};
 
 KeyNames host_keys_of(Role role) {
   return role == Role::kBroker ? KeyNames(kBrokerHostKeys) : KeyNames(kZooKeeperHostKeys);
@@ -113,20 +109,6 @@ Fallible<void> check_chroot(std::string_view path) {
   return failure("must be a ZooKeeper path such as \"/kafka\"");
 }
 
-Fallible<void> check_unit_name(std::string_view unit) {
-  std::string name(unit);
-  std::erase_if(name, [](char c) { return c == '@' || c == ':'; });
-  if (unit.empty() || check_name(name)) return {};
-  return failure("must be the name of a systemd unit");
-}
-
-// Apache's paths are not chosen by the operator, so they may have any characters that a unit takes literally.
-Fallible<void> check_apache_path(std::string_view path) {
-  if (!path.empty() && !path.starts_with('/')) return failure("must be an absolute path");
-  if (path.find_first_of("%\\") != std::string_view::npos) return failure("must not contain % or \\");
-  return check_single_line(path);
-}
-
 // A key of the file with its value. `node` is null if the key is absent.
 struct SpecEntry {
   std::string key;
@@ -144,6 +126,7 @@ class SpecReader {
   SpecReader(const toml::table& root, const SpecOrigin& origin) : root_(root), origin_(origin) {}
 
   Fallible<ClusterSpec> read_spec() {
+    KZ_RETURN_IF_ERROR(check_not_adopted());
     read_top_level();
     read_ssh();
     read_defaults();
@@ -157,6 +140,18 @@ class SpecReader {
 
  private:
   using Rule = Fallible<void> (*)(std::string_view);
+
+  Fallible<void> check_not_adopted() const {
+    const toml::table* hosts = root_["hosts"].as_table();
+    if (hosts == nullptr) return {};
+    for (const auto& [name, host] : *hosts) {
+      if (!host.at_path("apache-broker") && !host.at_path("apache-zookeeper")) continue;
+      return failure(fmt::format("{}:{}: the host was adopted from Apache, and `kz deploy adopt` has been removed",
+                                 origin_.file, std::max<uint32_t>(host.source().begin.line, 1)),
+                     kAdoptionRemedy);
+    }
+    return {};
+  }
 
   void reject(const toml::node& node, const std::string& message) {
     std::string line = escape_controls(message);
@@ -364,28 +359,6 @@ class SpecReader {
     return entry_in(table.contains(key) ? &table : defaults_, key);
   }
 
-  std::optional<ApacheInstall> read_apache(const SpecEntry& entry) {
-    const toml::table* table = table_of(entry);
-    if (table == nullptr) return std::nullopt;
-    reject_unknown_keys(table, entry.key, joined_names({kApacheTableKeys}));
-    if (!table->contains("config"))
-      reject(*table, entry.key + " needs config, the path of Apache's configuration file");
-    ApacheInstall out;
-    read(entry_in(table, "config"), out.config, check_apache_path);
-    read(entry_in(table, "finished"), out.finished);
-    read(entry_in(table, "home"), out.home, check_apache_path);
-    read(entry_in(table, "directory"), out.directory, check_apache_path);
-    read(entry_in(table, "unit"), out.unit, check_unit_name);
-    read(entry_in(table, "user"), out.user, check_account_name);
-    read_map(entry_in(table, "environment"), out.environment, [](const SpecEntry& variable, const std::string&) {
-      const bool valid = check_name(variable.key).has_value() && variable.key.find_first_of(".-") == std::string::npos;
-      return valid ? Fallible<void>() : failure(variable.key + " is not the name of an environment variable");
-    });
-    read_map(entry_in(table, "overrides"), out.overrides,
-             [](const SpecEntry&, const std::string&) { return Fallible<void>(); });
-    return out;
-  }
-
   void read_machine(const toml::table& table, HostSpec& host) {
     bool local = false;
     read(host_entry(table, "local"), local);
@@ -428,7 +401,6 @@ class SpecReader {
       if (out.log_dirs.empty()) reject(*dirs.node, "log-dirs needs at least one directory");
     }
     read_settings(entry_in(&table, "kafka"), Role::kBroker, out.settings);
-    out.apache = read_apache(entry_in(&table, "apache-broker"));
     return out;
   }
 
@@ -441,7 +413,6 @@ class SpecReader {
     read_port(host_entry(table, "election-port"), out.election_port);
     read_dir(host_entry(table, "zookeeper-dir"), out.data_dir, local);
     read_settings(entry_in(&table, "zookeeper"), Role::kZooKeeper, out.settings);
-    out.apache = read_apache(entry_in(&table, "apache-zookeeper"));
     return out;
   }
 
@@ -590,8 +561,8 @@ Fallible<ClusterSpec> parse_spec_of_file(const std::string& path, std::string_vi
   return parse_spec(text, origin);
 }
 
-Fallible<void> write_spec_file(const std::string& path, const ClusterSpec& spec, bool overwrite) {
-  if (!overwrite && storage::posix_fs().exists(path)) {
+Fallible<void> write_spec_file(const std::string& path, const ClusterSpec& spec) {
+  if (storage::posix_fs().exists(path)) {
     return failure(path + " already exists", "remove it, or name another file with --file");
   }
   return replace_spec_text(path, spec_text(spec));
@@ -632,7 +603,7 @@ Fallible<std::string> with_host_like(std::string_view text, const std::string& m
   const std::string name = destination_host(destination);
   toml::table table = *original;
   const std::string old_destination = table["ssh"].value_or(std::string());
-  for (const char* key : {"ssh", "address", "apache-broker", "apache-zookeeper"}) table.erase(key);
+  for (const char* key : {"ssh", "address"}) table.erase(key);
   const std::string login = old_destination.substr(0, old_destination.rfind('@') + 1);
   if (destination != name || !login.empty()) table.insert("ssh", destination != name ? destination : login + name);
   if (table.contains("broker-id")) table.insert_or_assign("broker-id", broker_id);
@@ -682,7 +653,6 @@ std::vector<std::string> spec_keys() {
   std::vector<std::string> out = joined_names({kTopLevelKeys});
   for (const std::string_view key : kSshTableKeys) out.push_back(fmt::format("ssh.{}", key));
   for (const std::string& key : all_host_keys()) out.push_back("hosts.NAME." + key);
-  for (const std::string_view key : kApacheTableKeys) out.push_back(fmt::format("hosts.NAME.apache-broker.{}", key));
   return out;
 }
 

@@ -31,8 +31,8 @@ Fallible<void> replace_spec_text(const std::string& path, const std::string& tex
 
 // Formats a spec with comments. Values that all hosts share are written once, and defaults are omitted.
 std::string spec_text(const ClusterSpec& spec);
-// Fails if the file exists, unless `overwrite` is set.
-Fallible<void> write_spec_file(const std::string& path, const ClusterSpec& spec, bool overwrite = false);
+// Fails if the file exists.
+Fallible<void> write_spec_file(const std::string& path, const ClusterSpec& spec);
 
 // These edits keep the comments and the layout of the text. They fail if the layout is too unusual to edit by lines.
 // Sets one of the keys that kz maintains: deploy-id, cluster-id or ca-sha256. An empty value removes the key.

@@ -164,20 +164,6 @@ std::string ssh_table_text(const ClusterSpec& spec, const std::string& user) {
   return out;
 }
 
-std::string apache_table_text(const std::string& table, const ApacheInstall& apache) {
-  std::string out = "\n[" + table + "]\n";
-  const std::pair<const char*, const std::string*> members[] = {{"config", &apache.config},
-                                                                {"home", &apache.home},
-                                                                {"unit", &apache.unit},
-                                                                {"user", &apache.user},
-                                                                {"directory", &apache.directory}};
-  for (const auto& [key, value] : members) {
-    if (!value->empty()) out += fmt::format("{} = {}\n", key, toml_string(*value));
-  }
-  if (apache.finished) out += "finished = true\n";
-  return out + toml_assignments(apache.environment, "environment.") + toml_assignments(apache.overrides, "overrides.");
-}
-
 std::string top_level_text(const ClusterSpec& spec) {
   std::string out = "# A ZooKeeper and Kafka cluster. After a change, run `kz deploy plan` and `kz deploy apply`.\n";
   out += "name = " + toml_string(spec.name) + "\n";
@@ -219,18 +205,13 @@ std::string spec_text(const ClusterSpec& spec) {
     const std::string table = "hosts." + toml_key(host.name);
     out += "\n[" + table + "]\n";
     for (const HostAssignment& assignment : assignments[i]) out += assignment.key + " = " + assignment.value + "\n";
-    std::string apache_tables;
     for (const Role role : kRoles) {
       if (!host.has(role)) continue;
       const bool broker = role == Role::kBroker;
       Settings own = spec_settings(host, role);
       std::erase_if(own, [&](const auto& entry) { return (broker ? kafka : zookeeper).contains(entry.first); });
       out += toml_assignments(own, broker ? "kafka." : "zookeeper.");
-      if (const ApacheInstall* apache = apache_install(host, role)) {
-        apache_tables += apache_table_text(table + ".apache-" + role_name(role), *apache);
-      }
     }
-    out += apache_tables;
   }
   return out;
 }

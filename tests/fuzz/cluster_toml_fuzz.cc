@@ -30,9 +30,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
       const HostSpec plain{
           .user = host.user.empty() ? "" : "user", .zookeeper = ZooKeeperSpec{}, .broker = BrokerSpec{}};
       const Release reference = render_release({}, plain, role, {}, true);
-      const int switch_lines =
-          apache_install(host, role) != nullptr ? 2 : 0;  // the start condition of an adopted server
-      KZ_ASSERT(std::ranges::count(release.unit, '\n') == std::ranges::count(reference.unit, '\n') + switch_lines);
+      KZ_ASSERT(std::ranges::count(release.unit, '\n') == std::ranges::count(reference.unit, '\n'));
     }
   }
   return 0;

@@ -7,7 +7,6 @@
 
 #include "cmd/deploy/operations/apply.h"
 #include "cmd/deploy/operations/responses.h"
-#include "cmd/deploy/planning/apache_command.h"
 #include "cmd/deploy/planning/identity.h"
 #include "cmd/deploy/planning/metadata_snapshot.h"
 #include "cmd/deploy/planning/preflight.h"
@@ -53,8 +52,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string_view text(reinterpret_cast<const char*>(data), size);
   const size_t end = std::min(text.find('\n'), text.size());
   if (auto facts = accepted<GatherFacts>(text.substr(0, end))) plan_with(kSpec, std::move(*facts));
-  (void)mentioned_paths({.environment = {{"KAFKA_OPTS", std::string(text)}}});
-  (void)options_of_scripts({{"KAFKA_OPTS", std::string(text)}}, text);
+  (void)mentioned_paths({.files = {{"server.properties", std::string(text)}}});
   (void)MetadataSnapshot::parse(text, 0, "");
   if (auto files = accepted<GatherCertificates>(text.substr(end))) {
     KZ_ASSERT(plan_certificates(kSpec, {{"a", {}}, {"b", std::move(*files)}}).trusted.empty());

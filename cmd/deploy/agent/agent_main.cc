@@ -14,7 +14,6 @@
 #include <thread>
 #include <utility>
 
-#include "cmd/deploy/agent/apache_handlers.h"
 #include "cmd/deploy/agent/certificates.h"
 #include "cmd/deploy/agent/cluster_handlers.h"
 #include "cmd/deploy/agent/dispatch.h"
@@ -54,7 +53,6 @@ class AgentServer {
     add_cluster_handlers(handlers);
     add_restart_mark_handlers(handlers);
     add_certificate_handlers(handlers);
-    add_apache_handlers(handlers);
     add_zookeeper_data_handlers(handlers);
     const int status = serve_requests(handlers);
     disconnected_ = true;

@@ -2,13 +2,10 @@
 
 #include <fmt/format.h>
 
-#include "cmd/deploy/agent/apache_access.h"
-#include "cmd/deploy/agent/apache_service.h"
 #include "cmd/deploy/agent/certificates.h"
+#include "cmd/deploy/agent/inter_broker_access.h"
 #include "cmd/deploy/agent/kerberos_helper.h"
 #include "cmd/deploy/agent/release_store.h"
-#include "cmd/deploy/planning/apache_config.h"
-#include "cmd/deploy/planning/apache_release.h"
 #include "cmd/deploy/planning/extra_listeners.h"
 #include "cmd/deploy/planning/render.h"
 #include "cmd/deploy/planning/secure_settings.h"
@@ -37,7 +34,7 @@ bool is_tls_failure(const admin::AdminError& error) {
 // The properties include bootstrap.servers.
 Fallible<KafkaAccess> kafka_access(const AgentSession& session) {
   KafkaAccess access;
-  if (is_adopted(session.cluster) || has_own_listeners(session.host)) {
+  if (has_own_listeners(session.host)) {
     KZ_TRY(access, inter_broker_access(session));
   } else if (session.cluster.secure) {
     access.properties = host_client_settings(session.cluster, session.host);
@@ -56,18 +53,9 @@ Fallible<std::unique_ptr<cmd::AdminSession>> open_as_reader(const KafkaAccess& a
 // A server may accept clients on only one address, which need not be that of its host.
 std::string zookeeper_client_address(const AgentSession& session, const HostSpec& host) {
   const ReleaseStore store({.cluster = session.cluster.name, .host = host, .role = Role::kZooKeeper});
-  const Release release = store.load(store.selection().links.current).value_or(Release());
-  Settings settings = release_settings(release);
-  if (release.files.empty() && host.zookeeper->apache) {
-    const ApacheServer apache = describe_apache_server(host, Role::kZooKeeper, *host.zookeeper->apache);
-    settings = apache_settings(Role::kZooKeeper, apache.config, apache.launch);
-  }
-
+  const Settings settings = release_settings(store.load(store.selection().links.current).value_or(Release()));
   // A secure server's certificate is valid only for the address of its host.
-  std::string address = session.cluster.secure ? "" : setting_or(settings, "clientPortAddress");
-  const zk::QuorumConfig ensemble = ensemble_of(settings).value_or(zk::QuorumConfig());
-  const auto own = ensemble.servers.find(host.zookeeper->id);
-  if (address.empty() && own != ensemble.servers.end() && own->second.client) address = own->second.client->host;
+  const std::string address = session.cluster.secure ? "" : setting_or(settings, "clientPortAddress");
   return is_wildcard_address(address) ? host.address : address;
 }
 

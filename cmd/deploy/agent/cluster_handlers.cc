@@ -23,7 +23,6 @@
 #include "core/admin/cluster.h"
 #include "core/admin/configs.h"
 #include "core/admin/diagnosis.h"
-#include "core/admin/groups.h"
 #include "core/admin/health.h"
 #include "core/admin/partitions/broker_recovery.h"
 #include "core/admin/partitions/stop_safety.h"
@@ -38,7 +37,6 @@ namespace {
 constexpr int kSrvrQueryTimeoutMs = 2000;
 constexpr int32_t kKafkaChangeTimeoutMs = 30'000;
 constexpr size_t kVerdictLinesMax = 10;
-constexpr size_t kGroupSampleMax = 10;
 constexpr std::chrono::milliseconds kOverridesPause{10};
 constexpr std::chrono::seconds kOverridesTimeout{10};
 constexpr int8_t kBrokerResource = kafka::config_resource::kBroker;
@@ -270,23 +268,6 @@ Fallible<Done> handle_retire_broker(AgentSession& session, const RetireBroker& r
   return failure(cmd::keeper_error(code, path).message);
 }
 
-Fallible<ConsumerProtocolGroups> handle_list_groups(AgentSession& session, const ListConsumerProtocolGroups&) {
-  KZ_TRY(const auto kafka, connect_to_kafka(session));
-  const admin::ListConsumerGroupsOptions options{.include_types = true, .types = {"consumer"}};
-  KZ_TRY(const auto listed, to_outcome("list the consumer groups", kafka->run(admin::list_consumer_groups, options)));
-  // ListGroups silently omits the groups that the caller may not describe.
-  if (listed.empty() && !kafka->run(admin::may_describe_groups)) {
-    return failure("the brokers' principal may not describe groups", "");
-  }
-  ConsumerProtocolGroups groups;
-  for (const admin::ListedGroup& group : listed) {
-    GroupSample& sample = group.state == "Empty" ? groups.empty : groups.active;
-    ++sample.count;
-    if (sample.first.size() < kGroupSampleMax) sample.first.push_back(group.id);
-  }
-  return groups;
-}
-
 Fallible<Done> handle_canary(AgentSession& session, const RunCanary& request) {
   KZ_TRY(const auto kafka, connect_to_kafka(session, kKafkaChangeTimeoutMs));
   KZ_RETURN_IF_ERROR(run_canary(*kafka, request.brokers));
@@ -326,7 +307,6 @@ void add_cluster_handlers(Handlers& handlers) {
   handlers.add<SetOverrides>(Access::kChange, handle_set_overrides);
   handlers.add<ReadStoredOverrides>(Access::kRead, handle_read_stored_overrides);
   handlers.add<RetireBroker>(Access::kChange, handle_retire_broker);
-  handlers.add<ListConsumerProtocolGroups>(Access::kRead, handle_list_groups);
   handlers.add<RunCanary>(Access::kChange, handle_canary);
   add_drain_handlers(handlers);
 }

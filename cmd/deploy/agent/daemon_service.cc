@@ -39,6 +39,35 @@ std::string read_log_range(int fd, off_t position, off_t end) {
   return text;
 }
 
+// Implements ReadLog for a file. One that does not exist is empty. The cursor is "INODE:POSITION", and continues at the
+// start of a file that has replaced the earlier one.
+Fallible<LogChunk> read_log_file(const std::string& path, int32_t line_count, const std::string& cursor) {
+  const FileDescriptor file(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC));
+  if (!file && errno == ENOENT) return LogChunk{.cursor = "0:0"};
+  struct stat info{};
+  if (!file || ::fstat(file.get(), &info) != 0) return file_failure("read", path, errno);
+
+  const std::string prefix = fmt::format("{}:", info.st_ino);
+  off_t position = 0;
+  if (cursor.empty()) {
+    position = std::max<off_t>(info.st_size - static_cast<off_t>(kLogChunkBytesMax), 0);
+  } else if (cursor.starts_with(prefix)) {
+    position = parse_integer_in<off_t>(cursor.substr(prefix.size()), 0, info.st_size).value_or(0);
+  }
+  std::string text = read_log_range(file.get(), position, info.st_size);
+  // An unfinished line waits for the next call, unless it fills the chunk.
+  if (const size_t end = text.rfind('\n') + 1; end > 0 || text.size() < kLogChunkBytesMax) text.resize(end);
+  position += static_cast<off_t>(text.size());
+  if (cursor.empty()) {
+    size_t start = text.size();
+    for (int32_t lines = 0; lines < line_count && start > 0; ++lines) {
+      start = std::string_view(text).substr(0, start - 1).rfind('\n') + 1;
+    }
+    text.erase(0, start);
+  }
+  return LogChunk{.text = std::move(text), .cursor = prefix + std::to_string(position)};
+}
+
 class DaemonService final : public Service {
  public:
   DaemonService(LocalServer local, Release release)
@@ -76,7 +105,7 @@ class DaemonService final : public Service {
     const mode_t own_mask = ::umask(027);  // as in the systemd unit
     Fallible<Subprocess> started = Subprocess::start(Program{
         .argv = server_command(server_.role, current_dir(server_.host, server_.role)),
-        .environment = daemon_environment(account, release_.environment),
+        .environment = daemon_environment(account),
         .directory = release_.directory.empty() ? "/" : release_.directory,
         .account = account,
         .attachment = Attachment::kOwnSession,
@@ -96,7 +125,7 @@ class DaemonService final : public Service {
 
   // The directory belongs to the agent's user, so the agent's own permissions are safe.
   Fallible<LogChunk> read_log(int32_t line_count, const std::string& cursor) override {
-    return read_log_file(log_path_, Account(), line_count, cursor);
+    return read_log_file(log_path_, line_count, cursor);
   }
 
  private:
@@ -143,44 +172,14 @@ std::unique_ptr<Service> make_daemon_service(const LocalServer& server, const Re
   return std::make_unique<DaemonService>(server, release);
 }
 
-Environment daemon_environment(const Account& account, const Environment& variables) {
-  Environment environment = variables;
+Environment daemon_environment(const Account& account) {
+  Environment environment;
   for (const char* name : {"PATH", "TZ", "LANG", "LD_LIBRARY_PATH", "ASAN_OPTIONS", "TSAN_OPTIONS", "UBSAN_OPTIONS"}) {
     if (const char* value = std::getenv(name)) environment.emplace(name, value);
   }
   environment.emplace("USER", account.name);
   environment.emplace("LOGNAME", account.name);
   return environment;
-}
-
-// The cursor is "INODE:POSITION".
-Fallible<LogChunk> read_log_file(const std::string& path, const Account& reader, int32_t line_count,
-                                 const std::string& cursor) {
-  const ActingAs acting(reader);
-  const FileDescriptor file(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC));
-  if (!file && errno == ENOENT) return LogChunk{.cursor = "0:0"};
-  struct stat info{};
-  if (!file || ::fstat(file.get(), &info) != 0) return file_failure("read", path, errno);
-
-  const std::string prefix = fmt::format("{}:", info.st_ino);
-  off_t position = 0;
-  if (cursor.empty()) {
-    position = std::max<off_t>(info.st_size - static_cast<off_t>(kLogChunkBytesMax), 0);
-  } else if (cursor.starts_with(prefix)) {
-    position = parse_integer_in<off_t>(cursor.substr(prefix.size()), 0, info.st_size).value_or(0);
-  }
-  std::string text = read_log_range(file.get(), position, info.st_size);
-  // An unfinished line waits for the next call, unless it fills the chunk.
-  if (const size_t end = text.rfind('\n') + 1; end > 0 || text.size() < kLogChunkBytesMax) text.resize(end);
-  position += static_cast<off_t>(text.size());
-  if (cursor.empty()) {
-    size_t start = text.size();
-    for (int32_t lines = 0; lines < line_count && start > 0; ++lines) {
-      start = std::string_view(text).substr(0, start - 1).rfind('\n') + 1;
-    }
-    text.erase(0, start);
-  }
-  return LogChunk{.text = std::move(text), .cursor = prefix + std::to_string(position)};
 }
 
 }  // namespace kz::deploy

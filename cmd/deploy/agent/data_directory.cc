@@ -129,11 +129,6 @@ bool contains_server_data(const std::string& path, Role role) {
 
 }  // namespace
 
-std::string server_user(const HostSpec& host, Role role) {
-  const ApacheInstall* apache = host.has(role) ? apache_install(host, role) : nullptr;
-  return apache != nullptr ? apache->user : host.user;
-}
-
 std::string nearest_existing_path(std::string path) {
   while (!path_exists(path) && path != storage::parent_directory(path)) path = storage::parent_directory(path);
   return path;

@@ -9,9 +9,6 @@
 
 namespace kz::deploy {
 
-// The name of the user who runs a server of the spec; empty for the agent's own user.
-std::string server_user(const HostSpec& host, Role role);
-
 // Returns the path itself or its nearest ancestor that exists.
 std::string nearest_existing_path(std::string path);
 // Whether this process, or the account if it runs as root, has the access (R_OK, W_OK, X_OK) to the path.

@@ -10,9 +10,6 @@
 #include <utility>
 #include <vector>
 
-#include "cmd/deploy/agent/apache_files.h"
-#include "cmd/deploy/agent/apache_process.h"
-#include "cmd/deploy/agent/apache_service.h"
 #include "cmd/deploy/agent/data_directory.h"
 #include "cmd/deploy/agent/host_lock.h"
 #include "cmd/deploy/agent/host_network.h"
@@ -34,7 +31,7 @@ namespace {
 void add_directory_facts(const std::string& cluster, const HostSpec& host, Role role, ServerFacts& facts) {
   // A user who has yet to be created will have the permissions of `nobody`.
   constexpr uid_t kNobody = 65534;
-  const Account account = find_account(server_user(host, role)).value_or(Account{.uid = kNobody, .gid = kNobody});
+  const Account account = find_account(host.user).value_or(Account{.uid = kNobody, .gid = kNobody});
   for (const std::string& path : data_dirs(host, role)) {
     DataDirFacts& directory = facts.dirs.emplace_back(inspect_data_directory(path, role, account, !facts.running()));
     directory.owned = path_exists(path + "/" + owner_file_name(cluster));
@@ -56,25 +53,13 @@ Fallible<ServerFacts> gather_server_facts(const AgentSession& session, Role role
   facts.undone_revision = links.undone_revision;
   if (selection.before && links.previous.empty()) facts.undone = store.load(selection.before->current);
   facts.edited = store.edited_files();
-  KZ_TRY(const std::vector<KnownService> services, store.services());
+  const std::vector<KnownService> services = store.services();
   KZ_TRY(std::optional<RunningServer> running, store.find_running(services));
   if (running && running->state.pid != 0) {
     facts.pid = running->state.pid;
     facts.started = std::move(running->release);
   }
   if (!host.has(role)) return facts;
-  if (const ApacheInstall* install = apache_install(host, role)) {
-    ApacheServer apache = describe_apache_server(host, role, *install);
-    facts.apache_config = std::move(apache.config);
-    facts.apache_launch = std::move(apache.launch);
-    // A migration would silently drop the newer options, which may be those that require authentication.
-    if ((!facts.current || facts.current->apache) && is_saved_launch_outdated(host, role, *install))
-      facts.apache_launch.version.clear();
-    if (const auto startable = check_apache_can_start(role, *install); !startable)
-      facts.apache_start_error = startable.error().text();
-    facts.apache_copies = copied_apache_files(host, role);
-    if (facts.previous && facts.previous->apache) facts.previous->version = facts.apache_launch.version;
-  }
   add_directory_facts(session.cluster.name, host, role, facts);
   std::vector<uint16_t> ports;
   for (const ServerPort& port : server_ports(session.cluster, host, role)) ports.push_back(port.port);

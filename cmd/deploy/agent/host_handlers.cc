@@ -50,6 +50,11 @@ Fallible<void> check_own_record(const AgentSession& session) {
   KZ_TRY(const HostRecord record, read_record(session.host));
   KZ_RETURN_IF_ERROR(check_identity(session.cluster, session.host, record));
   for (const Role role : kRoles) {
+    // The file may have lost its Apache tables. The releases of such a host have settings that it does not show.
+    const std::string apache = role_dir(session.host, role) + "/releases/apache";
+    if (path_exists(apache))
+      return failure(apache + " shows that the host was adopted", kAdoptionRemedy, Errc::kForeign);
+
     if (!session.host.has(role)) continue;
     for (const std::string& dir : data_dirs(session.host, role))
       KZ_RETURN_IF_ERROR(check_data_owner(session.cluster, dir, read_owners(dir)));
@@ -60,7 +65,7 @@ Fallible<void> check_own_record(const AgentSession& session) {
 Fallible<Done> write_owner_files(const AgentSession& session, const ClaimData& request) {
   // The first `apply` has created the id after it opened the session.
   KZ_TRY(const HostRecord record, read_record(session.host));
-  KZ_TRY(const Account account, find_account(server_user(session.host, request.role)));
+  KZ_TRY(const Account account, find_account(session.host.user));
   const ActingAs acting(account);
   for (const std::string& dir : request.dirs)
     KZ_RETURN_IF_ERROR(write_text(dir + "/" + owner_file_name(session.cluster.name), record.deploy_id + "\n"));
@@ -113,7 +118,7 @@ Fallible<Done> stage_and_prune(const AgentSession& session, const Release& relea
 
 Fallible<LogChunk> read_server_log(const AgentSession& session, const ReadLog& request) {
   if (request.line_count < 0) return failure(fmt::format("the number of lines is negative: {}", request.line_count));
-  KZ_TRY(const std::vector<KnownService> services, ReleaseStore(server_of(session, request.role)).services());
+  const std::vector<KnownService> services = ReleaseStore(server_of(session, request.role)).services();
   if (services.empty()) {
     return failure(fmt::format("the {} is not installed", role_name(request.role)), "run `kz deploy apply`");
   }

@@ -11,7 +11,6 @@
 #include "cmd/deploy/agent/release_store.h"
 #include "cmd/deploy/agent/step.h"
 #include "cmd/deploy/agent/systemd.h"
-#include "cmd/deploy/model/apache_requests.h"
 #include "cmd/deploy/model/binary_requests.h"
 #include "cmd/deploy/model/layout.h"
 #include "cmd/deploy/planning/topology.h"
@@ -112,7 +111,7 @@ Fallible<void> delete_data_of(const LocalServer& server, const std::string& clus
     return failure(fmt::format("cluster.toml does not name the data directories of the {}", role_name(server.role)),
                    "give the host this role again, or keep the data");
   }
-  const Fallible<Account> account = find_account(server_user(host, server.role));
+  const Fallible<Account> account = find_account(host.user);
   if (!account) return {};  // no server has ever run
   const std::vector<std::string> directories = data_dirs(host, server.role);
   for (const std::string& path : directories) {
@@ -150,19 +149,16 @@ Fallible<void> remove_unit(const LocalServer& server, ChangeTracker& changes) {
 }  // namespace
 
 Fallible<void> check_install_dir_is_protected(const HostSpec& host) {
-  if (::geteuid() != 0) return {};
-  for (const std::string& name : std::set{server_user(host, Role::kZooKeeper), server_user(host, Role::kBroker)}) {
-    const Fallible<Account> account = find_account(name);
-    if (!account || account->uid == 0) continue;
-    for (const char* below : {"/bin", "/tls", "/broker/releases", "/broker/current", "/broker/current/kz",
-                              "/zookeeper/releases", "/zookeeper/current", "/zookeeper/current/kz"}) {
-      const std::string part = replaceable_part(host.install_dir + below, *account);
-      if (part.empty()) continue;
-      return failure(fmt::format("the servers' user {} can change {}, and with it the programs that root runs from {}",
-                                 account->name, part, host.install_dir),
-                     "set `install-dir` to a directory that only root can change, such as one in /opt. After a chown, "
-                     "give its directories, links, binaries and *.json files back to root");
-    }
+  const Fallible<Account> account = find_account(host.user);
+  if (::geteuid() != 0 || !account || account->uid == 0) return {};
+  for (const char* below : {"/bin", "/tls", "/broker/releases", "/broker/current", "/broker/current/kz",
+                            "/zookeeper/releases", "/zookeeper/current", "/zookeeper/current/kz"}) {
+    const std::string part = replaceable_part(host.install_dir + below, *account);
+    if (part.empty()) continue;
+    return failure(fmt::format("the servers' user {} can change {}, and with it the programs that root runs from {}",
+                               account->name, part, host.install_dir),
+                   "set `install-dir` to a directory that only root can change, such as one in /opt. After a chown, "
+                   "give its directories, links, binaries and *.json files back to root");
   }
   return {};
 }
@@ -171,7 +167,7 @@ Fallible<bool> prepare_host(const HostSpec& host, const PrepareHost& request) {
   ChangeTracker changes;
   for (const Role role : kRoles) {
     if (!host.has(role) || std::ranges::count(request.roles, role) == 0) continue;
-    KZ_TRY(const Account account, provide_account(server_user(host, role), changes));
+    KZ_TRY(const Account account, provide_account(host.user, changes));
     KZ_RETURN_IF_ERROR(changes.add(make_directory(role_dir(host, role) + "/releases")));
     if (!account_can_access(account, role_dir(host, role), X_OK)) {
       return failure(fmt::format("the user {} cannot enter {}", account.name, role_dir(host, role)),
@@ -262,33 +258,21 @@ void prune_binaries(const HostSpec& host, std::set<std::string> keep) {
 Fallible<bool> uninstall_server(const LocalServer& server, const Uninstall& request, const std::string& cluster_id) {
   const HostSpec& host = server.host;
   const ReleaseStore store(server);
-  KZ_TRY(const std::vector<KnownService> services, store.services());
+  const std::vector<KnownService> services = store.services();
   KZ_TRY(const std::optional<RunningServer> running, store.find_running(services));
   if (running || is_step_running(server)) {
     return failure(fmt::format("the {} is still running", role_name(server.role)), "stop it with `kz deploy stop`");
-  }
-  // After an interrupted switch, Apache's unit would start again once the `current` link is gone.
-  for (const KnownService& known : services) {
-    if (known.release.apache && path_exists(current_binary(host, server.role)))
-      KZ_RETURN_IF_ERROR(known.service->disable());
   }
   ChangeTracker changes;
   // The unit goes before the data, so that a reboot cannot start a server that has lost some of it.
   KZ_RETURN_IF_ERROR(remove_unit(server, changes));
   if (request.delete_data) KZ_RETURN_IF_ERROR(delete_data_of(server, cluster_id, changes));
   const std::string directory = role_dir(host, server.role);
-  if (request.delete_data) KZ_RETURN_IF_ERROR(changes.add(remove_path(apache_copies_dir(host, server.role))));
-  if (request.delete_data && server.role == Role::kZooKeeper) {
-    // The copies of ZooKeeper's data have the users' credentials. An interrupted run may have left the last two.
-    const std::string backup = zookeeper_backup_dir(host);
-    for (const std::string& copy : {backup, backup + ".new", host.install_dir + "/zookeeper-copy.tmp"})
-      KZ_RETURN_IF_ERROR(changes.add(remove_path(copy)));
-  }
+  // An interrupted backup may have left a copy of ZooKeeper's data, which has the users' credentials.
+  if (request.delete_data) KZ_RETURN_IF_ERROR(changes.add(remove_path(host.install_dir + "/zookeeper-copy.tmp")));
   KZ_RETURN_IF_ERROR(remove_matching_entries(directory + "/logs", is_log_name, changes));
-  KZ_RETURN_IF_ERROR(remove_named_entries(directory,
-                                          {"current", "previous", "selection.json", "started.json", "step.json",
-                                           "daemon.json", "apache.json", "apache.json.sources"},
-                                          changes));
+  KZ_RETURN_IF_ERROR(remove_named_entries(
+      directory, {"current", "previous", "selection.json", "started.json", "step.json", "daemon.json"}, changes));
   for (const std::string& id : list_directory(directory + "/releases"))
     KZ_RETURN_IF_ERROR(changes.add(store.remove(id)));
   KZ_RETURN_IF_ERROR(remove_named_entries(directory + "/releases", {"space-check"}, changes));

@@ -20,7 +20,6 @@
 #include "cmd/deploy/model/agent.h"
 #include "cmd/deploy/system/channel.h"
 #include "cmd/deploy/system/files.h"
-#include "cmd/environment/system_properties.h"
 #include "cmd/process/tool_runtime.h"
 #include "core/base/guarded.h"
 #include "core/base/result.h"
@@ -188,12 +187,11 @@ void delegate_logins_to_helper() {
   });
 }
 
-Fallible<void> provide_kerberos_helper(const Account& account, const Environment& environment,
-                                       const std::string& directory) {
+Fallible<void> provide_kerberos_helper(const Account& account, const std::string& directory) {
   KZ_ASSERT_MSG(::getuid() == ::geteuid(), "the helper could become root again");
-  static std::tuple<uid_t, Environment, std::string> started_with;
+  static std::tuple<uid_t, std::string> started_with;
   if (const auto running = current_helper()) {
-    if (!running->closed() && started_with == std::tie(account.uid, environment, directory)) return {};
+    if (!running->closed() && started_with == std::tie(account.uid, directory)) return {};
     running->close();
   }
   std::array<int, 2> ends{};
@@ -204,7 +202,7 @@ Fallible<void> provide_kerberos_helper(const Account& account, const Environment
   KZ_TRY(const FileDescriptor binary, copy_own_executable());
   KZ_TRY(Subprocess process,
          Subprocess::start({.argv = {fmt::format("/proc/self/fd/{}", binary.get()), "deploy", "agent", "kerberos"},
-                            .environment = daemon_environment(account, environment),
+                            .environment = daemon_environment(account),
                             .directory = account_can_access(account, directory, X_OK) ? directory : "/",
                             .account = account,
                             .attachment = Attachment::kOwnSession,
@@ -217,7 +215,7 @@ Fallible<void> provide_kerberos_helper(const Account& account, const Environment
     process.terminate();
   }).detach();
   helper_slot().with([&](auto& slot) { slot = helper; });
-  started_with = {account.uid, environment, directory};
+  started_with = {account.uid, directory};
   return {};
 }
 
@@ -227,8 +225,6 @@ bool is_waiting_for_kdc() {
 }
 
 int run_kerberos_helper() {
-  // This applies -Djava.security.krb5.conf. The agent has already reported any error.
-  if (!cmd::load_system_properties(cmd::Launcher::kKafkaServer)) return 1;
   Channel channel(FileDescriptor(STDIN_FILENO), FileDescriptor(STDOUT_FILENO));
   cmd::ToolRuntime runtime;
   std::map<int64_t, std::unique_ptr<sasl::GssapiExchange>> exchanges;  // used on the reactor

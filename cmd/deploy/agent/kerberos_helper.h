@@ -1,6 +1,6 @@
 // The agent's Kerberos logins. A broker's user chooses its keytab and its krb5.conf, which can name any file and load
-// plugins. The agent is root, so it never runs the Kerberos library. `kz deploy agent kerberos` does, as that user and
-// in that broker's environment, and the agent only relays its tokens.
+// plugins. The agent is root, so it never runs the Kerberos library. `kz deploy agent kerberos` does, as that user, and
+// the agent only relays its tokens.
 #pragma once
 #include <string>
 
@@ -13,8 +13,7 @@ void delegate_logins_to_helper();
 
 // Starts the helper, unless it runs with these arguments. It keeps its tickets until the agent exits.
 // Call it on the agent's main thread, and never while an ActingAs exists.
-Fallible<void> provide_kerberos_helper(const Account& account, const Environment& environment,
-                                       const std::string& directory);
+Fallible<void> provide_kerberos_helper(const Account& account, const std::string& directory);
 
 // Whether the helper has not responded to the latest step of a login.
 bool is_waiting_for_kdc();

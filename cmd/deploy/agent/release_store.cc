@@ -24,6 +24,15 @@ constexpr const char* kSelectionFile = "selection.json";
 constexpr const char* kStartedFile = "started.json";
 constexpr const char* kReleaseFile = "release.json";
 
+// The content of release.json. 0.4.0 requires its two unused members, and must be able to take over after a rollback.
+struct StoredRelease : Release {
+  std::nullptr_t apache{};
+  Settings environment{};
+};
+BOOST_DESCRIBE_STRUCT(StoredRelease, (),
+                      (id, role, revision, targets_id, apache, binary_sha256, version, files, environment, user,
+                       directory, unit))
+
 struct SelectionChange {
   Selection from{};
   Selection to{};
@@ -57,7 +66,7 @@ std::string linked_release(const std::string& link) {
 
 Fallible<void> check_release_names(const Release& release) {
   if (!is_plain_name(release.id)) return failure(fmt::format("invalid release id '{}'", release.id));
-  if (!release.apache && !is_plain_name(release.binary_sha256)) {
+  if (!is_plain_name(release.binary_sha256)) {
     return failure(fmt::format("invalid checksum '{}'", release.binary_sha256));
   }
   for (const auto& [name, contents] : release.files) {
@@ -79,32 +88,25 @@ Fallible<bool> ReleaseStore::write_release(const Release& release) const {
   const std::string directory = path_of(release_link(release.id));
   FileMode directory_mode{.permissions = 0700};
   FileMode file_mode{.permissions = 0600};
-  if (::geteuid() == 0 && !release.apache) {
+  if (::geteuid() == 0) {
     KZ_TRY(const Account account, find_account(release.user));
     directory_mode = {.permissions = 0750, .group = account.gid};
     file_mode = {.permissions = 0640, .group = account.gid};
-    // The group of a user that kz did not create may have members who could not read Apache's files.
-    if (adopted_release(server_)) file_mode = {.permissions = 0400, .owner = account.uid};
   }
   KZ_TRY(bool changed, make_directory(directory, directory_mode));
-  if (!release.apache) {
-    for (const auto& [name, contents] : release.files) {
-      // Only systemd reads the variables, as root.
-      const FileMode mode = name == kEnvironmentFileName ? FileMode{.permissions = 0600} : file_mode;
-      KZ_TRY(const bool written, write_text(fmt::format("{}/{}", directory, name), contents, mode));
-      changed |= written;
-    }
-    KZ_TRY(const bool linked, replace_link(directory + "/kz", "../../../bin/kz-" + release.binary_sha256));
-    changed |= linked;
+  for (const auto& [name, contents] : release.files) {
+    KZ_TRY(const bool written, write_text(fmt::format("{}/{}", directory, name), contents, file_mode));
+    changed |= written;
   }
+  KZ_TRY(const bool linked, replace_link(directory + "/kz", "../../../bin/kz-" + release.binary_sha256));
   // This comes last, because it marks the release as complete.
-  KZ_TRY(const bool described, write_described(directory + "/" + kReleaseFile, release));
-  return changed || described;
+  KZ_TRY(const bool described, write_described(directory + "/" + kReleaseFile, StoredRelease{release}));
+  return changed || linked || described;
 }
 
 Fallible<bool> ReleaseStore::stage(const Release& release) const {
   KZ_RETURN_IF_ERROR(check_release_names(release));
-  if (!release.apache && !path_exists(binary_path(server_.host, release.binary_sha256))) {
+  if (!path_exists(binary_path(server_.host, release.binary_sha256))) {
     return failure(fmt::format("the binary {} is not installed", binary_path(server_.host, release.binary_sha256)));
   }
   const std::string directory = path_of(release_link(release.id));
@@ -117,7 +119,7 @@ Fallible<bool> ReleaseStore::stage(const Release& release) const {
 
 std::optional<Release> ReleaseStore::load(const std::string& id) const {
   if (!is_plain_name(id)) return std::nullopt;
-  return read_described<Release>(path_of(release_link(id) + "/" + kReleaseFile));
+  return read_described<StoredRelease>(path_of(release_link(id) + "/" + kReleaseFile));
 }
 
 std::vector<std::string> ReleaseStore::referenced_ids() const {
@@ -137,7 +139,7 @@ Fallible<bool> ReleaseStore::remove(const std::string& id) const {
   // A release that is only partly written or removed has no description, but the name that content_id() gave it.
   const bool is_hash = id.size() == 16 && id.find_first_not_of("0123456789abcdef") == std::string::npos;
   if (!release && !is_hash) return false;
-  std::vector<std::string> names{kReleaseFile, "kz", config_file_name(server_.role), kEnvironmentFileName};
+  std::vector<std::string> names{kReleaseFile, "kz", config_file_name(server_.role)};
   if (release) std::ranges::copy(std::views::keys(release->files), std::back_inserter(names));
   for (const std::string& name : names) {
     if (!is_plain_name(name)) continue;
@@ -151,7 +153,6 @@ void ReleaseStore::prune(const std::set<std::string>& keep) const {
   const std::vector<std::string> referenced = referenced_ids();
   for (const std::string& id : list_directory(path_of("releases"))) {
     if (keep.contains(id) || std::ranges::find(referenced, id) != referenced.end()) continue;
-    if (const auto release = load(id); release && release->apache) continue;
     (void)remove(id);
   }
 }
@@ -165,14 +166,9 @@ Selection ReleaseStore::selection() const {
   return {.links = {.current = current, .previous = linked_release(path_of("previous"))}};  // changed by hand
 }
 
-std::optional<Release> ReleaseStore::release_of(const Selection& selected) const {
-  return selected.links.current.empty() ? adopted_release(server_) : load(selected.links.current);
-}
-
 Fallible<Selection> ReleaseStore::next_selection(const BeginStep& step) const {
   const Selection now = selection();
   const std::string& id = step.release_id;
-  if (id == kApacheReleaseId && now.links.current.empty()) return now;
   if (!id.empty() && !load(id)) return failure(fmt::format("the release '{}' is not staged", id));
   if (step.history == History::kPutBack && now.before && (id.empty() || id == now.before->current)) {
     return Selection{.links = *now.before};
@@ -181,7 +177,7 @@ Fallible<Selection> ReleaseStore::next_selection(const BeginStep& step) const {
 
   Selection next{.links = now.links, .before = now.links};
   next.links.current = id;
-  const std::optional<Release> old = release_of(now);
+  const std::optional<Release> old = load(now.links.current);
   if (step.history == History::kUndo) {
     next.links.previous.clear();
     if (old) next.links.undone_revision = old->revision;
@@ -195,9 +191,6 @@ Fallible<Selection> ReleaseStore::next_selection(const BeginStep& step) const {
 }
 
 Fallible<void> ReleaseStore::prepare(const Selection& from, const Selection& to) const {
-  if (const auto adopted = adopted_release(server_); adopted && to.links.previous == adopted->id) {
-    KZ_RETURN_IF_ERROR(stage(*adopted));
-  }
   KZ_RETURN_IF_ERROR(write_described(path_of(kSelectionFile), SelectionChange{.from = from, .to = to}));
   return {};
 }
@@ -208,15 +201,13 @@ Fallible<void> ReleaseStore::commit(const Selection& selected) const {
   return {};
 }
 
-Fallible<std::vector<KnownService>> ReleaseStore::services() const {
-  std::vector<std::optional<Release>> releases{release_of(selection())};
-  for (const std::string& id : referenced_ids()) releases.push_back(load(id));
-  releases.push_back(adopted_release(server_));
+std::vector<KnownService> ReleaseStore::services() const {
   std::vector<KnownService> known;
   std::set<std::string> names;
-  for (std::optional<Release>& release : releases) {
+  for (const std::string& id : referenced_ids()) {
+    std::optional<Release> release = load(id);
     if (!release) continue;
-    KZ_TRY(std::unique_ptr<Service> service, make_service(server_, *release));
+    std::unique_ptr<Service> service = make_service(server_, *release);
     if (names.insert(service->name()).second) {
       known.push_back(KnownService{.release = std::move(*release), .service = std::move(service)});
     }
@@ -233,7 +224,6 @@ Fallible<std::optional<RunningServer>> ReleaseStore::find_running(const std::vec
     if (started && started->process.pid == running.state.pid && is_alive(started->process)) {
       running.release = load(started->id).value_or(candidate.release);
     }
-    if (running.release.apache && !running.state.version.empty()) running.release.version = running.state.version;
     return running;
   }
   return std::nullopt;
@@ -250,7 +240,7 @@ Fallible<void> ReleaseStore::record_started(const RunningServer& running) const 
 std::map<std::string, std::string> ReleaseStore::edited_files() const {
   std::map<std::string, std::string> edited;
   const std::optional<Release> current = load(selection().links.current);
-  if (!current || current->apache) return edited;
+  if (!current) return edited;
   for (const auto& [name, contents] : current->files) {
     const std::string path = path_of("current/" + name);
     if (std::string actual = read_text(path).value_or(""); actual != contents) edited[path] = std::move(actual);

@@ -59,12 +59,10 @@ class ReleaseStore {
   // Removes the files of a release, and its directory unless others have put files there. Returns false for a name that
   // is not a release.
   Fallible<bool> remove(const std::string& id) const;
-  // Removes the releases that no selection and no process needs, except Apache's and those in `keep`.
+  // Removes the releases that no selection and no process needs, except those in `keep`.
   void prune(const std::set<std::string>& keep) const;
 
   Selection selection() const;
-  // The release that a selection runs: its current one, or else the adopted one.
-  std::optional<Release> release_of(const Selection& selected) const;
   // Returns the selection that a step leads to.
   Fallible<Selection> next_selection(const BeginStep& step) const;
   // Records a change without applying it.
@@ -73,7 +71,7 @@ class ReleaseStore {
   Fallible<void> commit(const Selection& selected) const;
 
   // Returns each service that may be running the server, the selected one first.
-  Fallible<std::vector<KnownService>> services() const;
+  std::vector<KnownService> services() const;
   // Returns nullopt if all of these services are stopped.
   Fallible<std::optional<RunningServer>> find_running(const std::vector<KnownService>& known) const;
   // Call this before commit() if the server keeps running.

@@ -7,15 +7,12 @@
 #include <algorithm>
 #include <filesystem>
 #include <ranges>
-#include <set>
 #include <sstream>
 #include <string>
 #include <vector>
 
-#include "cmd/deploy/agent/apache_service.h"
 #include "cmd/deploy/agent/data_directory.h"
 #include "cmd/deploy/agent/systemd.h"
-#include "cmd/deploy/planning/apache_config.h"
 #include "cmd/deploy/planning/identity.h"
 #include "cmd/deploy/planning/render.h"
 #include "cmd/deploy/planning/topology.h"
@@ -51,17 +48,12 @@ constexpr std::string_view kEndMark("e\0", 2);
 
 // The script prints each path that it cannot use, after "r" if it needs to be read and after "w" if it needs to be
 // written. It prints kEndMark last, with the same programs and options, which proves that they work.
-std::string probe_script(const LocalServer& server, const Release& release) {
+std::string probe_script(const Release& release) {
   std::string script;
   const auto reads = [&script](const std::string& path) {
     script += fmt::format("test -r {0} || printf 'r%s\\0' {0}\n", shell_quote(path));
   };
-  std::set<std::string> paths = mentioned_paths(release);
-  if (const ApacheInstall* install = apache_install(server.host, server.role)) {
-    for (const std::string& file : describe_apache_server(server.host, server.role, *install).launch.kerberos_files)
-      paths.insert(absolute_from(install->directory, file));
-  }
-  for (const std::string& path : paths) {
+  for (const std::string& path : mentioned_paths(release)) {
     if (path_exists(path)) reads(path);
   }
   for (const std::string& dir : release_data_dirs(release)) {
@@ -159,8 +151,7 @@ Fallible<cmd::Findings> check_sandbox(const LocalServer& server, const Release& 
     }
   }
   // RemoveIPC= in a drop-in would act on the user's other processes when this unit ends.
-  const auto output =
-      run_in_unit(directives + "RemoveIPC=no\nUser=" + account->name + "\n", probe_script(server, release));
+  const auto output = run_in_unit(directives + "RemoveIPC=no\nUser=" + account->name + "\n", probe_script(release));
   if (!output) return unchecked(output.error());
   std::vector<std::string> reported;
   for (const auto entry : std::views::split(*output, '\0')) {

@@ -2,7 +2,6 @@
 #pragma once
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <string>
 
 #include "cmd/deploy/model/host_requests.h"
@@ -26,9 +25,8 @@ enum class ServicePhase : uint8_t {
 
 struct ServiceState {
   ServicePhase phase = ServicePhase::kStopped;
-  int32_t pid = 0;        // the server's process; may be 0 at the beginning of kStarting and the end of kStopping
-  std::string detail{};   // for the operator, such as "Waiting for ZooKeeper at zk1:2181" or "exit status 1"
-  std::string version{};  // only for Apache's server, whose version is not part of a staged release
+  int32_t pid = 0;       // the server's process; may be 0 at the beginning of kStarting and the end of kStopping
+  std::string detail{};  // for the operator, such as "Waiting for ZooKeeper at zk1:2181" or "exit status 1"
 };
 
 // No method waits for the server: the caller polls state(). The agent and the detached step each have their own object,
@@ -45,9 +43,6 @@ class Service {
   virtual Fallible<void> enable() = 0;
   // Keeps the server from starting at boot. Leaves a running process alone.
   virtual Fallible<void> disable() = 0;
-  // Until the next enable() or disable(), the `current` link decides whether the server starts at boot. Only Apache's
-  // unit needs this, because kz's unit always follows the link.
-  virtual Fallible<void> follow_selection() { return {}; }
   // Launches a stopped server. From then on, the phase is kStopped only if the server has exited.
   virtual Fallible<void> start() = 0;
   // Sends SIGTERM, or SIGKILL if `kill` is set, and cancels automatic restarts.
@@ -57,10 +52,6 @@ class Service {
 };
 
 // Selects the implementation for a release.
-Fallible<std::unique_ptr<Service>> make_service(const LocalServer& server, const Release& release);
-
-// Returns the release that stands for the spec's Apache server, if it has one. It applies while no release is current.
-// The first step that selects another release stages it, with the id "apache", as the previous one.
-std::optional<Release> adopted_release(const LocalServer& server);
+std::unique_ptr<Service> make_service(const LocalServer& server, const Release& release);
 
 }  // namespace kz::deploy

@@ -60,7 +60,7 @@ Fallible<void> launch_step(std::vector<std::string> argv, const std::string& pat
 Fallible<void> begin_step(const LocalServer& server, const BeginStep& request) {
   const ReleaseStore store(server);
   KZ_TRY(const Selection next, store.next_selection(request));
-  if (!store.release_of(next) && request.action != StepAction::kStop && request.history != History::kPutBack) {
+  if (!store.load(next.links.current) && request.action != StepAction::kStop && request.history != History::kPutBack) {
     return failure(fmt::format("the {} is not installed", role_name(server.role)), "run `kz deploy apply`");
   }
   const std::string path = step_record_path(server);

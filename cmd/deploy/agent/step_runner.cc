@@ -49,7 +49,7 @@ class StepRunner {
 
   Fallible<void> perform() {
     status_.put_back = true;  // until the first change
-    KZ_TRY(services_, store_.services());
+    services_ = store_.services();
     KZ_TRY(const std::optional<RunningServer> running, find_settled_server());
     was_running_ = running && running->state.phase != ServicePhase::kStopping;
     keeps_process_ = request_.action == StepAction::kSelect || (request_.action == StepAction::kStart && was_running_);
@@ -98,34 +98,19 @@ class StepRunner {
     return {};
   }
 
-  // Exactly one server starts after a crash of the host at any point: around the commit, both the old and the new
-  // service are enabled and follow the `current` link.
+  // The new service is enabled before the commit, so that the server starts after a crash of the host at any point.
   Fallible<void> switch_to(const Selection& selection, bool starts) {
-    const bool to_apache = runs_apache(selection);
-    if (to_apache != runs_apache(store_.selection())) {
-      for (const KnownService& known : services_) {
-        const Fallible<void> follows = known.service->follow_selection();
-        if (!to_apache) KZ_RETURN_IF_ERROR(follows);  // a full disk must not prevent the return to Apache
-      }
-    }
     Service* selected = nullptr;
-    if (std::optional<Release> release = store_.release_of(selection)) {
-      KZ_TRY(std::unique_ptr<Service> service, make_service(server_, *release));
+    if (std::optional<Release> release = store_.load(selection.links.current)) {
+      std::unique_ptr<Service> service = make_service(server_, *release);
       selected = service.get();
       std::erase_if(services_, [&](const KnownService& known) { return known.service->name() == selected->name(); });
       services_.push_back(KnownService{.release = std::move(*release), .service = std::move(service)});
-      if (!to_apache) KZ_RETURN_IF_ERROR(selected->enable());
+      KZ_RETURN_IF_ERROR(selected->enable());
     }
     KZ_RETURN_IF_ERROR(store_.commit(selection));
     KZ_RETURN_IF_ERROR(disable_all_but(selected));
-    if (selected == nullptr) return {};
-    if (to_apache) KZ_RETURN_IF_ERROR(selected->enable());
-    return starts ? start(*selected) : Fallible<void>();
-  }
-
-  bool runs_apache(const Selection& selection) const {
-    const std::optional<Release> release = store_.release_of(selection);
-    return release && release->apache;
+    return starts && selected != nullptr ? start(*selected) : Fallible<void>();
   }
 
   Fallible<void> disable_all_but(const Service* selected) {

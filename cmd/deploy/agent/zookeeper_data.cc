@@ -11,16 +11,13 @@
 #include <utility>
 #include <vector>
 
-#include "cmd/deploy/agent/apache_service.h"
 #include "cmd/deploy/agent/data_directory.h"
 #include "cmd/deploy/model/backup_requests.h"
-#include "cmd/deploy/planning/apache_config.h"
 #include "cmd/deploy/planning/metadata_snapshot.h"
-#include "cmd/deploy/planning/migration.h"
-#include "cmd/deploy/planning/render.h"
 #include "cmd/deploy/planning/topology.h"
 #include "cmd/deploy/system/files.h"
 #include "core/base/result.h"
+#include "core/text/number.h"
 #include "storage/fs.h"
 #include "storage/kafka/names.h"
 #include "storage/kafka/partition_metadata.h"
@@ -36,16 +33,40 @@ struct ZooKeeperData {
 
 Fallible<ZooKeeperData> find_zookeeper_data(const HostSpec& host) {
   if (!host.zookeeper) return failure("the host has no ZooKeeper server");
-  KZ_TRY(Account owner, find_account(server_user(host, Role::kZooKeeper)));
-  std::vector<std::string> dirs = data_dirs(host, Role::kZooKeeper);
-  if (const ApacheInstall* install = apache_install(host, Role::kZooKeeper); install != nullptr && dirs.size() == 1) {
-    const Settings file = parse_settings(describe_apache_server(host, Role::kZooKeeper, *install).config);
-    if (file.empty() && !install->finished)
-      return failure("cannot read " + install->config, "see \"Finish the migration\" in docs/migration.md");
-    const std::string logs = absolute_from(install->directory, setting_or(file, "dataLogDir", dirs.front()));
-    if (logs != dirs.front()) dirs.push_back(logs);
+  KZ_TRY(Account owner, find_account(host.user));
+  return ZooKeeperData{data_dirs(host, Role::kZooKeeper), std::move(owner)};
+}
+
+int64_t zxid_of_file(std::string_view name, std::string_view prefix) {
+  return name.starts_with(prefix) ? leading_integer<int64_t>(name.substr(prefix.size()), 16).value_or(-1) : -1;
+}
+
+// Selects from the names in ZooKeeper's version-2 directories those that a backup needs: the two newest snapshots, the
+// logs that they need, and all files of other kinds. The snapshots come first, because the logs of a running server
+// must be copied after them.
+std::vector<std::string> zookeeper_backup_files(const std::vector<std::string>& names) {
+  std::map<int64_t, std::string> snapshots, logs;
+  std::vector<std::string> others;
+  for (const std::string& name : names) {
+    if (const int64_t last = zxid_of_file(name, "snapshot."); last >= 0) {
+      snapshots.emplace(last, name);
+    } else if (const int64_t first = zxid_of_file(name, "log."); first >= 0) {
+      logs.emplace(first, name);
+    } else {
+      others.push_back(name);
+    }
   }
-  return ZooKeeperData{std::move(dirs), std::move(owner)};
+  // The server may still be writing the newest snapshot.
+  while (snapshots.size() > 2) snapshots.erase(snapshots.begin());
+  if (!snapshots.empty()) {
+    const auto later = logs.upper_bound(snapshots.begin()->first);
+    if (later != logs.begin()) logs.erase(logs.begin(), std::prev(later));
+  }
+  std::vector<std::string> selected;
+  for (const auto& [zxid, name] : snapshots) selected.push_back(name);
+  for (const auto& [zxid, name] : logs) selected.push_back(name);
+  selected.insert(selected.end(), others.begin(), others.end());
+  return selected;
 }
 
 // Copies the server's files into `to`/version-2, except those that a restore does not need.
@@ -88,16 +109,6 @@ Fallible<void> rename_durably(const std::string& from, const std::string& to) {
   if (std::rename(from.c_str(), to.c_str()) != 0) return file_failure("rename", from, errno);
   if (!storage::posix_fs().sync_directory(storage::parent_directory(to))) return file_failure("sync", to, EIO);
   return {};
-}
-
-Fallible<Done> back_up_zookeeper(AgentSession& session, const BackUpZooKeeper&) {
-  KZ_TRY(const ZooKeeperData data, find_zookeeper_data(session.host));
-  const std::string backup = zookeeper_backup_dir(session.host), temporary = backup + ".new";
-  KZ_RETURN_IF_ERROR(copy_for_owner(data, temporary));
-  if (!storage::posix_fs().sync_file_system(temporary)) return file_failure("sync", temporary, EIO);
-  KZ_RETURN_IF_ERROR(remove_path(backup));
-  KZ_RETURN_IF_ERROR(rename_durably(temporary, backup));
-  return Done{true};
 }
 
 Fallible<SnapshotSummary> recover_copy(const std::string& copy, const Account& account, std::string& snapshot) {
@@ -177,7 +188,6 @@ Fallible<ListPartitionLogs::Response> list_partition_logs(AgentSession& session,
 }  // namespace
 
 void add_zookeeper_data_handlers(Handlers& handlers) {
-  handlers.add<BackUpZooKeeper>(Access::kChange, back_up_zookeeper);
   handlers.add<SetZooKeeperDataAside>(Access::kChange, set_data_aside);
   handlers.add<CommitSnapshot>(Access::kChange, commit_snapshot);
   handlers.add<ListPartitionLogs>(Access::kRead, list_partition_logs);

@@ -18,7 +18,6 @@
 #include "cmd/deploy/operations/records.h"
 #include "cmd/deploy/operations/survey.h"
 #include "cmd/deploy/pki/certificates_x509.h"
-#include "cmd/deploy/planning/apache_config.h"
 #include "cmd/deploy/planning/identity.h"
 #include "cmd/deploy/planning/render.h"
 #include "cmd/deploy/planning/topology.h"
@@ -252,7 +251,10 @@ class Restore {
 
 Fallible<void> restore_backup(Deployment& deployment, const Backup& backup, MetadataSnapshot snapshot,
                               const std::string& lock_owner, const RunOptions& options) {
-  KZ_TRY(ClusterFacts facts, begin_change(deployment, lock_owner, options.stall_timeout_ms));
+  KZ_RETURN_IF_ERROR(deployment.lock(lock_owner));
+  KZ_RETURN_IF_ERROR(deployment.require_all_hosts());
+  KZ_TRY(ClusterFacts facts, lock_and_gather_facts(deployment, lock_owner, options.stall_timeout_ms));
+  KZ_RETURN_IF_ERROR(select_binaries(deployment, facts));
   return Restore(deployment, backup, std::move(snapshot), std::move(facts)).run(options);
 }
 

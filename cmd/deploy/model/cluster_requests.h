@@ -103,25 +103,6 @@ struct RetireBroker {
 };
 BOOST_DESCRIBE_STRUCT(RetireBroker, (), (broker, retired))
 
-struct GroupSample {
-  int64_t count = 0;
-  std::vector<std::string> first{};  // the ids of the first few groups
-};
-BOOST_DESCRIBE_STRUCT(GroupSample, (), (count, first))
-
-struct ConsumerProtocolGroups {
-  GroupSample active{};
-  GroupSample empty{};
-};
-BOOST_DESCRIBE_STRUCT(ConsumerProtocolGroups, (), (active, empty))
-
-// Lists the groups that use the consumer protocol (KIP-848), which Apache's brokers do not serve in ZooKeeper mode.
-struct ListConsumerProtocolGroups {
-  static constexpr const char* kName = "list-consumer-protocol-groups";
-  using Response = ConsumerProtocolGroups;
-};
-BOOST_DESCRIBE_STRUCT(ListConsumerProtocolGroups, (), ())
-
 inline constexpr const char* kCanaryTopic = "_kz_deploy_canary";
 
 // Creates kCanaryTopic with one replicated partition led by each of the brokers, produces a record to each with

@@ -7,7 +7,6 @@
 #include <string>
 #include <vector>
 
-#include "cmd/deploy/model/apache_launch.h"
 #include "cmd/deploy/model/host_record.h"
 #include "cmd/deploy/model/release.h"
 
@@ -46,26 +45,21 @@ struct ServerFacts {
   std::optional<Release> current{};
   std::optional<Release> previous{};
   // The release that the running process was started with; nullopt if the server is stopped. It differs from `current`
-  // after a live change. For Apache's server, only `role`, `apache` and `version` are set.
+  // after a live change.
   std::optional<Release> started{};
   int32_t pid = 0;
   int64_t undone_revision = 0;  // the last revision that was rolled back on this server
   bool step_running = false;    // a detached step of an earlier run has not finished
   // The contents of the files of `current`, and of its unit, that were edited by hand; by path.
   std::map<std::string, std::string> edited{};
-  std::string apache_config{};  // the content of ApacheInstall::config
-  ApacheLaunch apache_launch{};
-  std::optional<std::string> apache_start_error{};  // why kz deploy could not start Apache's server now
   std::vector<DataDirFacts> dirs{};
   std::vector<PortFacts> ports{};
   std::optional<Release> undone{};  // the release that was rolled back, if that was the last change of the server
-  std::vector<std::string> apache_copies{};  // the original paths of the files in apache_copies_dir()
 
   bool running() const { return started.has_value(); }
 };
 BOOST_DESCRIBE_STRUCT(ServerFacts, (),
-                      (current, previous, started, pid, undone_revision, step_running, edited, apache_config,
-                       apache_launch, apache_start_error, dirs, ports, undone, apache_copies))
+                      (current, previous, started, pid, undone_revision, step_running, edited, dirs, ports, undone))
 
 struct HostFacts {
   std::string machine_id{};

@@ -125,7 +125,7 @@ struct BeginStep {
   using Response = Done;
   Role role = Role::kBroker;
   StepAction action = StepAction::kRestart;
-  std::string release_id{};  // a staged release; empty: the current one, or Apache's server if there is none
+  std::string release_id{};  // a staged release; empty: the current one
   History history = History::kAdvance;
   bool kill = false;  // stop with SIGKILL
   // A new release also fails if its startup makes no progress for this long. 0: no limit.

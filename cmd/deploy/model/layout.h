@@ -9,7 +9,6 @@
 //   ROLE/current             a link to the release that the next start uses
 //   ROLE/previous            a link to the release that `rollback` restores
 //   ROLE/*.json              the records of the selection, the last step and the running process
-//   ROLE/from-apache/PATH    after `migrate --finish`: the server's own file, and those that it names
 //   ROLE/logs/               the output of a server that systemd does not manage
 //
 // Releases and links are replaced by a rename, so a crash leaves the old or the new version.
@@ -23,9 +22,7 @@ namespace kz::deploy {
 
 inline std::string role_dir(const HostSpec& host, Role role) { return host.install_dir + "/" + role_name(role); }
 inline std::string current_dir(const HostSpec& host, Role role) { return role_dir(host, role) + "/current"; }
-// Does not exist while Apache's server is selected.
 inline std::string current_binary(const HostSpec& host, Role role) { return current_dir(host, role) + "/kz"; }
-inline std::string apache_copies_dir(const HostSpec& host, Role role) { return role_dir(host, role) + "/from-apache"; }
 inline std::string record_path(const HostSpec& host) { return host.install_dir + "/host.json"; }
 inline std::string tls_dir(const HostSpec& host) { return host.install_dir + "/tls"; }
 

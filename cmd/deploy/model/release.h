@@ -16,22 +16,15 @@ struct Release {
   // Numbers the changes to the cluster. All releases of one `apply` have the same revision, even if it was resumed.
   int64_t revision = 0;
   std::string targets_id{};  // a hash of the releases of all servers at that revision; identifies a resumed run
-  // If set, Apache's server runs from its own files, and the binary and the files of this release are not used.
-  std::optional<ApacheInstall> apache{};
   std::string binary_sha256{};
   std::string version{};                       // of the binary, for display
   std::map<std::string, std::string> files{};  // contents by name; includes config_file_name(role)
-  std::map<std::string, std::string> environment{};
   std::string user{};
   std::string directory{};  // the working directory
   std::string unit{};       // the text of the systemd unit; empty for a daemon with a pid file
 };
 BOOST_DESCRIBE_STRUCT(Release, (),
-                      (id, role, revision, targets_id, apache, binary_sha256, version, files, environment, user,
-                       directory, unit))
-
-// The id of the release that stands for Apache's server.
-inline constexpr const char* kApacheReleaseId = "apache";
+                      (id, role, revision, targets_id, binary_sha256, version, files, user, directory, unit))
 
 inline const char* config_file_name(Role role) { return role == Role::kBroker ? "server.properties" : "zoo.cfg"; }
 

@@ -24,21 +24,6 @@ BOOST_DESCRIBE_ENUM(ServiceManager, kAuto, kSystemd, kNone)
 // Keys and values of server.properties or zoo.cfg.
 using Settings = std::map<std::string, std::string>;
 
-// How one of Apache's servers was found running by `adopt`. kz never changes its files.
-struct ApacheInstall {
-  std::string config{};  // the absolute path of server.properties or zoo.cfg; kz's own file is derived from it
-  std::string home{};
-  std::string unit{};  // empty if systemd does not manage the server; it is then started by the script in `home`
-  std::string user{};
-  std::string directory{};                           // the working directory
-  std::map<std::string, std::string> environment{};  // the variables that Apache's scripts read
-  Settings overrides{};                              // a broker's --override arguments
-  // After `migrate --finish`, Apache's server never runs again, and `config` is a file of kz deploy. Only planning
-  // uses this, so it is not sent to the hosts.
-  bool finished = false;
-};
-BOOST_DESCRIBE_STRUCT(ApacheInstall, (), (config, home, unit, user, directory, environment, overrides))
-
 struct ZooKeeperSpec {
   int32_t id = 0;
   bool observer = false;
@@ -47,10 +32,8 @@ struct ZooKeeperSpec {
   uint16_t election_port = 3888;
   std::string data_dir{};
   Settings settings{};  // [zookeeper], overridden by the host's own keys
-  std::optional<ApacheInstall> apache{};
 };
-BOOST_DESCRIBE_STRUCT(ZooKeeperSpec, (),
-                      (id, observer, client_port, quorum_port, election_port, data_dir, settings, apache))
+BOOST_DESCRIBE_STRUCT(ZooKeeperSpec, (), (id, observer, client_port, quorum_port, election_port, data_dir, settings))
 
 struct BrokerSpec {
   int32_t id = 0;
@@ -59,9 +42,8 @@ struct BrokerSpec {
   std::string rack{};
   std::vector<std::string> log_dirs{};
   Settings settings{};  // [kafka], overridden by the host's own keys
-  std::optional<ApacheInstall> apache{};
 };
-BOOST_DESCRIBE_STRUCT(BrokerSpec, (), (id, port, internal_port, rack, log_dirs, settings, apache))
+BOOST_DESCRIBE_STRUCT(BrokerSpec, (), (id, port, internal_port, rack, log_dirs, settings))
 
 struct SshSpec {
   std::string destination{};  // as passed to ssh; empty for a host on the operator's machine, which needs no ssh
@@ -101,6 +83,11 @@ struct ClusterSpec {
 BOOST_DESCRIBE_STRUCT(ClusterSpec, (),
                       (name, cluster_id, binaries, secure, certificate_days, zookeeper_chroot, hosts, deploy_id,
                        ca_fingerprints))
+
+// The remedy for a verb, a file or a host of `kz deploy adopt` and `migrate`, which 0.4.0 had.
+inline constexpr const char* kAdoptionRemedy =
+    "docs/migration.md shows how to move from Apache by hand. Keep kz 0.4.0 for a cluster that it has adopted; "
+    "see \"Clusters that 0.4.0 has adopted\" there";
 
 // Identifies one server of the cluster.
 struct ServerName {

@@ -198,13 +198,11 @@ Fallible<void> uninstall_returned_hosts(Deployment& deployment, const ApplyOptio
   return {};
 }
 
-Fallible<void> check_rollback_keeps_members(const ClusterSpec& spec, const ClusterFacts& facts,
-                                            const Targets& targets) {
+Fallible<void> check_rollback_keeps_members(const ClusterFacts& facts, const Targets& targets) {
   for (const auto& [server, target] : targets) {
     if (server.role != Role::kZooKeeper) continue;
-    const HostSpec& host = *host_named(spec, server.host);
-    const zk::QuorumConfig now = server_membership(spec, facts, host);
-    if (now.empty() || now.voters() == release_membership(spec, host, target).voters()) continue;
+    const zk::QuorumConfig now = server_membership(facts, server.host);
+    if (now.empty() || now.voters() == release_membership(target).voters()) continue;
     return failure("the last change added or removed a ZooKeeper server, which a rollback cannot undo",
                    "remove a server with `kz deploy remove`, or add it to the file and run `kz deploy apply`");
   }
@@ -367,12 +365,13 @@ Fallible<bool> roll_back_cluster(Deployment& deployment, const ApplyOptions& opt
   KZ_TRY(const ClusterFacts facts, lock_and_gather_facts(deployment, options.lock_owner, options.run.stall_timeout_ms));
 
   const Targets targets = rollback_releases(spec, facts);
-  KZ_RETURN_IF_ERROR(check_rollback_keeps_members(spec, facts, targets));
+  KZ_RETURN_IF_ERROR(check_rollback_keeps_members(facts, targets));
   RunOptions run = options.run;
   run.history = History::kUndo;
   Plan plan = plan_changes(spec, facts, targets, options.overwrite_edits);
   plan_undone_overrides(hosts_with(spec, Role::kBroker), facts, plan);
-  KZ_RETURN_IF_ERROR(confirm_and_run_plan(deployment, facts, plan, run));
+  KZ_RETURN_IF_ERROR(confirm_plan(deployment, facts, plan, run));
+  KZ_RETURN_IF_ERROR(run_plan(deployment, facts, plan, run));
   return !plan.changes.empty();
 }
 

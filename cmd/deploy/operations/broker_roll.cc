@@ -28,7 +28,7 @@ class BrokerRoll {
     for (const std::string& host : roll_.to_change_live()) KZ_RETURN_IF_ERROR(change_live(host));
     KZ_RETURN_IF_ERROR(await_unchanged());
 
-    while (roll_.has_next_restart()) {
+    while (!roll_.to_restart().empty()) {
       KZ_RETURN_IF_ERROR(roll_.pause());
       KZ_TRY(const std::string host, choose_next());
       KZ_RETURN_IF_ERROR(restart(host));
@@ -127,8 +127,7 @@ class BrokerRoll {
     started_.insert(hosts.begin(), hosts.end());
     KZ_RETURN_IF_ERROR(roll_.run_step(hosts, StepAction::kStart));
     for (const std::string& host : hosts) {
-      Fallible<void> recovered = await_recovery(host, {}, roll_.wait_options(true, ""));
-      if (recovered && roll_.options.check_server) recovered = roll_.options.check_server(roll_.change(host));
+      const Fallible<void> recovered = await_recovery(host, {}, roll_.wait_options(true, ""));
       if (!recovered) return std::unexpected(roll_.put_back(host, recovered.error()));
       KZ_RETURN_IF_ERROR(set_overrides(host));
     }
@@ -228,14 +227,11 @@ class BrokerRoll {
     KZ_TRY(const IsrRecord before, prepare_stop(host));
     KZ_RETURN_IF_ERROR(check_interrupt(frontend_));
 
-    // If the restart brings back Apache's broker, the overrides change first. Once that broker runs, a later run could
-    // no longer tell our dynamic settings from those of others.
-    if (roll_.change(host).target.apache) KZ_RETURN_IF_ERROR(set_overrides(host));
     started_.insert(host);
     KZ_RETURN_IF_ERROR(
         roll_.restart(host, [&] { return await_recovery(host, before, roll_.wait_options(false, "")); }));
 
-    // Otherwise they change only now. Before the restart, removing an override would have exposed the value with which
+    // The overrides change only now. Before the restart, removing an override would have exposed the value with which
     // the old process started.
     KZ_RETURN_IF_ERROR(set_overrides(host));
     roll_.finish({host}, "Restarted", started_ms);

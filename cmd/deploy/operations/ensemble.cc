@@ -8,34 +8,17 @@
 #include "cmd/deploy/planning/topology.h"
 
 namespace kz::deploy {
-namespace {
 
-void add_member(zk::QuorumConfig& membership, const ZooKeeperSpec& server) {
-  zk::QuorumServer& member = membership.servers[server.id];
-  member.id = server.id;
-  member.observer = server.observer;
-}
-
-}  // namespace
-
-zk::QuorumConfig release_membership(const ClusterSpec& spec, const HostSpec& host, const Release& release) {
+zk::QuorumConfig release_membership(const Release& release) {
   zk::QuorumConfig membership;
-  const Settings settings = release.apache ? Settings{} : release_settings(release);
-  for (const auto& [key, value] : settings) (void)zk::add_quorum_property(membership, key, value);
-  if (!membership.empty()) return membership;
-  // `adopt` has copied the members of Apache's ensemble to the spec.
-  if (release.apache || settings.contains("dynamicConfigFile")) {
-    for (const HostSpec* member : hosts_with(spec, Role::kZooKeeper)) add_member(membership, *member->zookeeper);
-  } else {
-    add_member(membership, *host.zookeeper);
-  }
+  for (const auto& [key, value] : release_settings(release)) (void)zk::add_quorum_property(membership, key, value);
   return membership;
 }
 
-zk::QuorumConfig server_membership(const ClusterSpec& spec, const ClusterFacts& facts, const HostSpec& host) {
-  const ServerFacts* server = server_facts(facts, {host.name, Role::kZooKeeper});
+zk::QuorumConfig server_membership(const ClusterFacts& facts, const std::string& host) {
+  const ServerFacts* server = server_facts(facts, {host, Role::kZooKeeper});
   if (server == nullptr || (!server->started && !server->current)) return {};
-  return release_membership(spec, host, server->started ? *server->started : *server->current);
+  return release_membership(server->started ? *server->started : *server->current);
 }
 
 ZooKeeperIds running_zookeeper_ids(const ClusterSpec& spec, const ClusterFacts& facts) {
@@ -49,7 +32,7 @@ ZooKeeperIds running_zookeeper_ids(const ClusterSpec& spec, const ClusterFacts& 
 bool quorum_is_possible(const ClusterSpec& spec, const ClusterFacts& facts) {
   const ZooKeeperIds running = running_zookeeper_ids(spec, facts);
   return std::ranges::any_of(running_hosts(spec, facts, Role::kZooKeeper), [&](const std::string& name) {
-    return server_membership(spec, facts, *host_named(spec, name)).is_quorum(running);
+    return server_membership(facts, name).is_quorum(running);
   });
 }
 
@@ -74,7 +57,7 @@ bool has_caught_up(const ZooKeeperState& server, int64_t leader_zxid) {
 std::optional<ClusterSpec> next_membership_step(const ClusterSpec& spec, const ClusterFacts& facts) {
   std::vector<zk::QuorumConfig> memberships;
   for (const HostSpec* host : hosts_with(spec, Role::kZooKeeper)) {
-    zk::QuorumConfig membership = server_membership(spec, facts, *host);
+    zk::QuorumConfig membership = server_membership(facts, host->name);
     if (!membership.empty()) memberships.push_back(std::move(membership));
   }
 

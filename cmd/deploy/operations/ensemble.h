@@ -14,10 +14,10 @@ namespace kz::deploy {
 using ZooKeeperIds = std::set<ServerId>;
 using ZooKeeperStates = std::map<std::string, ZooKeeperState>;  // by host
 
-// The membership that a host's server uses with this release. A standalone server is its own only voter.
-zk::QuorumConfig release_membership(const ClusterSpec& spec, const HostSpec& host, const Release& release);
+// The membership that a server uses with this release.
+zk::QuorumConfig release_membership(const Release& release);
 // The membership of the running process, or else of the next start. Empty if the server is not installed.
-zk::QuorumConfig server_membership(const ClusterSpec& spec, const ClusterFacts& facts, const HostSpec& host);
+zk::QuorumConfig server_membership(const ClusterFacts& facts, const std::string& host);
 
 ZooKeeperIds running_zookeeper_ids(const ClusterSpec& spec, const ClusterFacts& facts);
 // Whether enough servers are running for the membership of at least one of them.

@@ -11,7 +11,6 @@
 #include "cmd/deploy/model/restart_mark.h"
 #include "cmd/deploy/operations/steps.h"
 #include "cmd/deploy/operations/survey.h"
-#include "cmd/deploy/planning/apache_config.h"
 #include "cmd/deploy/planning/identity.h"
 #include "cmd/deploy/planning/topology.h"
 #include "core/base/result.h"
@@ -23,8 +22,7 @@ namespace {
 constexpr int64_t kRestartMarkLifetimeMs = int64_t{6} * 3600 * 1000;
 
 Fallible<void> require_installed(const ClusterSpec& spec, const ServerName& server, const ServerFacts& found) {
-  if (found.current || found.running() || apache_install(*host_named(spec, server.host), server.role) != nullptr)
-    return {};
+  if (found.current || found.running()) return {};
   return failure(server_text(spec, server) + " is not installed", "`kz deploy apply` installs it");
 }
 
@@ -36,7 +34,7 @@ Fallible<void> check_no_unmanaged_server(const ClusterSpec& spec, const ClusterF
     const ServerFacts* found = server_facts(facts, server);
     const HostSpec& host = *host_named(spec, server.host);
     if (found == nullptr || found->current || found->running()) continue;
-    if (apache_install(host, server.role) != nullptr || std::ranges::none_of(found->ports, &PortFacts::busy)) continue;
+    if (std::ranges::none_of(found->ports, &PortFacts::busy)) continue;
     const auto has_identity = [](const DataDirFacts& dir) { return dir.stored_id.has_value(); };
     if (std::ranges::none_of(found->dirs, has_identity)) continue;
     return failure(fmt::format("{} is not installed in {}, but it has data and a process listens on its port",
@@ -125,18 +123,6 @@ std::vector<ServerName> already_restarted(const RestartMark& mark, const std::ve
   return restarted;
 }
 
-// An adopted server without a release is Apache's, unless an interrupted `destroy` has uninstalled it. That run had
-// stopped all servers first. It has then either deleted this server's data, or left other servers installed.
-bool may_be_uninstalled(const ClusterFacts& facts, const ServerFacts& found, bool delete_data) {
-  bool any_installed = false;
-  for (const auto& [name, host] : facts.hosts) {
-    if (host.broker.running() || host.zookeeper.running()) return false;
-    any_installed |= host.broker.current || host.zookeeper.current;
-  }
-  if (!delete_data) return any_installed;
-  return std::ranges::none_of(found.dirs, [](const DataDirFacts& dir) { return dir.has_data || dir.stored_id; });
-}
-
 // Only the owner file shows that the data is this cluster's.
 Fallible<void> check_data_is_own(const std::string& server, const HostFacts& host, const ServerFacts& found) {
   for (const DataDirFacts& dir : found.dirs) {
@@ -168,24 +154,12 @@ Fallible<void> check_destroy(const ClusterSpec& spec, const ClusterFacts& facts,
     }
   }
   KZ_RETURN_IF_ERROR(check_no_unmanaged_server(spec, facts, {}));
+  if (!delete_data) return {};
 
-  // Each server must be one that kz has installed.
+  // Data is deleted only if it is where the file says, no unknown process may be using it, and it is this cluster's.
   for (const ServerName& server : selection.servers(spec)) {
     const ServerFacts& found = *server_facts(facts, server);
-    // An adopted server is one that `kz deploy adopt` found running Apache's implementation. `current` is the release
-    // that the server's next start uses, and its `apache` is set if that release runs Apache's server.
-    const bool adopted = apache_install(*host_named(spec, server.host), server.role) != nullptr;
-    const bool is_apache =
-        found.current ? found.current->apache.has_value() : adopted && !may_be_uninstalled(facts, found, delete_data);
-    if (is_apache) {
-      return failure(server_text(spec, server) + " is Apache's server, which kz did not install",
-                     "`kz deploy stop` stops it; remove it the way it was installed");
-    }
-    if (!delete_data) continue;
-
-    // Data is deleted only if it is where the file says, no unknown process may be using it, and it is this cluster's.
-    // An adopted server skips the first check, because its release may spell the same directories differently.
-    if (found.current && !adopted) KZ_RETURN_IF_ERROR(check_installed_data_dirs(spec, server, *found.current));
+    if (found.current) KZ_RETURN_IF_ERROR(check_installed_data_dirs(spec, server, *found.current));
     if (!found.running() && std::ranges::any_of(found.ports, &PortFacts::busy)) {
       return failure(
           fmt::format("a process that kz deploy did not start listens on a port of {}, and may be using its data",
@@ -355,7 +329,7 @@ Fallible<void> restart_servers(Deployment& deployment, const std::string& lock_o
     KZ_RETURN_IF_ERROR(deployment.call(first.host, WriteRestartMark{first.role, mark}));
     return {};
   };
-  const Fallible<RunResult> result = run_plan(deployment, facts, plan, run);
+  const Fallible<void> result = run_plan(deployment, facts, plan, run);
 
   // The mark stays only after Ctrl-C or a lost connection. After any other failure the operator repairs something, and
   // all servers should then start with that repair. A WriteRestartMark without a mark removes it.
@@ -394,13 +368,6 @@ Fallible<void> destroy_cluster(Deployment& deployment, const std::string& lock_o
     const std::vector<std::string> listed = data_dirs(deployment.host(server.host), server.role);
     preview += fmt::format("{}: stop and uninstall; {} {}\n", server_text(spec, server),
                            delete_data ? "DELETE" : "keep", fmt::join(listed, ", "));
-
-    // An adopted server may have directories that only Apache's file names, such as a dataLogDir.
-    const std::optional<Release>& installed = server_facts(facts, server)->current;
-    for (const std::string& dir : installed ? release_data_dirs(*installed) : std::vector<std::string>()) {
-      if (std::ranges::count(listed, absolute_from(installed->directory, dir)) == 0)
-        preview += fmt::format("  keep {}, which is not in the file\n", dir);
-    }
   }
   for (const std::string& host : dead)
     preview += host + " is left out, so its servers stay installed and keep their data\n";

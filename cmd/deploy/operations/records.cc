@@ -37,7 +37,7 @@ bool has_owned_dir(const HostFacts& host) {
 // Returns a directory that a new server would take over from an unknown owner, or "".
 std::string unknown_data_dir(const HostSpec& host, const HostFacts& facts) {
   for (const Role role : kRoles) {
-    if (!host.has(role) || apache_install(host, role) != nullptr || facts.server(role).current) continue;
+    if (!host.has(role) || facts.server(role).current) continue;
     for (const DataDirFacts& dir : facts.server(role).dirs) {
       if (dir.has_data && !dir.owned && facts.record.deploy_id.empty()) return dir.path;
     }
@@ -49,8 +49,7 @@ std::string unknown_data_dir(const HostSpec& host, const HostFacts& facts) {
 
 // A host's record is a file in which the host remembers its cluster. The cluster's id is the deploy-id of cluster.toml,
 // not Kafka's cluster id. Later commands reject a host whose record has another id, so that a wrong file cannot change
-// another cluster. `apply`, `migrate` and the restore of a backup call this after the operator has confirmed their
-// changes.
+// another cluster. `apply` and the restore of a backup call this after the operator has confirmed their changes.
 Fallible<void> claim_hosts(Deployment& deployment, ClusterFacts& facts) {
   const ClusterSpec& spec = deployment.spec();
   // A host has the cluster's id if it has a record, or if one of its data directories is `owned`: it contains the
@@ -128,13 +127,6 @@ Fallible<void> edit_members(const Deployment& deployment, const ClusterFacts& fa
 Fallible<void> record_apply(const Deployment& deployment, ClusterFacts& facts) {
   return update_records(deployment, facts, [&](const HostSpec& host, const HostRecord&) {
     return record_after_apply(deployment.spec(), host, facts);
-  });
-}
-
-Fallible<void> record_revision(const Deployment& deployment, const ClusterSpec& spec, ClusterFacts& facts) {
-  return update_records(deployment, facts, [&](const HostSpec&, HostRecord record) {
-    if (!record.deploy_id.empty()) add_revision(record, spec);
-    return record;
   });
 }
 

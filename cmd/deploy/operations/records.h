@@ -23,9 +23,6 @@ Fallible<void> edit_members(const Deployment& deployment, const ClusterFacts& fa
 // Records that the spec has been applied.
 Fallible<void> record_apply(const Deployment& deployment, ClusterFacts& facts);
 
-// Records `spec` as the latest version of the file, and nothing else, on the hosts that have a record.
-Fallible<void> record_revision(const Deployment& deployment, const ClusterSpec& spec, ClusterFacts& facts);
-
 // Records, on the hosts of `remaining` that have a record, that the cluster is now that spec.
 Fallible<void> record_removal(const Deployment& deployment, const ClusterSpec& remaining, const RemovedHost& removed,
                               ClusterFacts& facts);

@@ -12,12 +12,10 @@
 #include "cmd/deploy/operations/lifecycle.h"
 #include "cmd/deploy/operations/records.h"
 #include "cmd/deploy/operations/survey.h"
-#include "cmd/deploy/planning/apache_release.h"
 #include "cmd/deploy/planning/identity.h"
 #include "cmd/deploy/planning/preflight.h"
 #include "cmd/deploy/planning/topology.h"
 #include "core/base/result.h"
-#include "core/kafka/znode/paths.h"
 #include "core/text/join.h"
 
 namespace kz::deploy {
@@ -58,9 +56,6 @@ class HostRemoval {
     if (reachable_ && removes_host()) KZ_RETURN_IF_ERROR(check_keeps_authority(deployment_, host_.name));
     KZ_RETURN_IF_ERROR(check_remaining_cluster());
     KZ_TRY(facts_, lock_and_gather_facts(deployment_, options_.lock_owner, options_.run.stall_timeout_ms));
-    for (const Role role : kRoles) {
-      if (removes(role)) KZ_RETURN_IF_ERROR(check_adopted_removal(deployment_.spec(), facts_, host_, role));
-    }
     KZ_RETURN_IF_ERROR(confirm());
 
     if (removes(Role::kBroker)) KZ_RETURN_IF_ERROR(remove_broker());
@@ -103,7 +98,7 @@ class HostRemoval {
   // Whether another server still counts on the one that is being removed.
   bool is_still_member() const {
     return std::ranges::any_of(hosts_with(remaining_, Role::kZooKeeper), [this](const HostSpec* other) {
-      return server_membership(deployment_.spec(), facts_, *other).servers.contains(host_.zookeeper->id);
+      return server_membership(facts_, other->name).servers.contains(host_.zookeeper->id);
     });
   }
 
@@ -231,19 +226,6 @@ class HostRemoval {
     return {};
   }
 
-  // Retires the id of a broker on an unreachable host. That broker is still installed, and would otherwise register
-  // again when its host returns.
-  Fallible<void> retire_broker() {
-    const Fallible<Done> retired = deployment_.call_kafka(RetireBroker{host_.broker->id});
-    if (retired) return {};
-    // The ZooKeeper of an adopted cluster may require a login that only its brokers have.
-    if (!is_adopted(deployment_.spec())) return std::unexpected(retired.error());
-    frontend_.print_findings({{cmd::Level::kWarning, "", retired.error().what(),
-                               fmt::format("create the znode {}, or keep the broker from starting again",
-                                           zkpath::retired_broker(host_.broker->id))}});
-    return {};
-  }
-
   Fallible<void> remove_broker() {
     KZ_RETURN_IF_ERROR(drain());
     KZ_RETURN_IF_ERROR(check_interrupt(frontend_));
@@ -255,7 +237,8 @@ class HostRemoval {
       if (!deletion.changes.empty()) KZ_RETURN_IF_ERROR(deployment_.call_kafka(deletion));
       KZ_RETURN_IF_ERROR(stop(Role::kBroker));
     }
-    if (!reachable_) KZ_RETURN_IF_ERROR(retire_broker());
+    // The broker of an unreachable host is still installed, and would register again when the host returns.
+    if (!reachable_) KZ_RETURN_IF_ERROR(deployment_.call_kafka(RetireBroker{host_.broker->id}));
 
     // A topic may have been created on the broker between the drain and the stop.
     KZ_RETURN_IF_ERROR(await_unregistered());
@@ -269,7 +252,7 @@ class HostRemoval {
     if (zookeeper_leader(facts_.zookeeper) != host_.name || !is_still_member()) return {};
     const HostNames others = running_hosts(remaining_, facts_, Role::kZooKeeper);
     const ZooKeeperIds ids = running_zookeeper_ids(remaining_, facts_);
-    if (!server_membership(deployment_.spec(), facts_, host_).is_quorum(ids)) return {};
+    if (!server_membership(facts_, host_.name).is_quorum(ids)) return {};
 
     KZ_RETURN_IF_ERROR(stop(Role::kZooKeeper));
     const WaitOptions wait{.stall_timeout_ms = options_.run.stall_timeout_ms, .interruptible = false};
@@ -291,8 +274,7 @@ class HostRemoval {
       if (role != Role::kZooKeeper || !is_installed(role)) return {};
       return stop(role);
     };
-    KZ_RETURN_IF_ERROR(run_plan(deployment_, facts_, plan, run_options));
-    return {};
+    return run_plan(deployment_, facts_, plan, run_options);
   }
 
   Fallible<void> uninstall() {

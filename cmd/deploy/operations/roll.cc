@@ -21,13 +21,8 @@ constexpr int64_t kPauseSliceMs = 100;
 }  // namespace
 
 Roll::Roll(Deployment& target, ClusterFacts& observed, const RunOptions& settings, Role servers, const Plan& plan,
-           RunResult& outcome, size_t& restart_count)
-    : deployment(target),
-      facts(observed),
-      options(settings),
-      role(servers),
-      result_(outcome),
-      restarts_(restart_count) {
+           bool& has_restarted)
+    : deployment(target), facts(observed), options(settings), role(servers), has_restarted_(has_restarted) {
   for (const ServerChange& each : plan.changes) {
     if (each.server.role != role) continue;
     pending_[each.server.host] = &each;
@@ -54,8 +49,6 @@ HostNames Roll::to_restart() const {
 HostNames Roll::to_change_live() const {
   return pending_hosts([](ChangeKind kind) { return kind == ChangeKind::kLive; });
 }
-
-bool Roll::has_next_restart() const { return restarts_ < options.restarts_max && !to_restart().empty(); }
 
 HostNames Roll::running() const { return running_hosts(deployment.spec(), facts, role); }
 
@@ -87,10 +80,7 @@ Fallible<void> Roll::run_step(const HostNames& hosts, StepAction action) {
 
 void Roll::finish(const HostNames& hosts, const std::string& verb, int64_t started_ms) {
   if (hosts.empty()) return;
-  for (const std::string& host : hosts) {
-    result_.changed.push_back({host, role});
-    pending_.erase(host);
-  }
+  for (const std::string& host : hosts) pending_.erase(host);
   Frontend& frontend = deployment.frontend();
   frontend.completed(fmt::format("{} {} in {}", verb, servers_text(deployment.spec(), hosts, role),
                                  seconds_text(frontend.monotonic_ms() - started_ms)));
@@ -98,7 +88,7 @@ void Roll::finish(const HostNames& hosts, const std::string& verb, int64_t start
 
 Fallible<void> Roll::pause() {
   Frontend& frontend = deployment.frontend();
-  const int64_t end_ms = frontend.monotonic_ms() + (restarts_ > 0 ? options.pause_ms : 0);
+  const int64_t end_ms = frontend.monotonic_ms() + (has_restarted_ ? options.pause_ms : 0);
   for (int64_t left_ms = end_ms - frontend.monotonic_ms(); left_ms > 0; left_ms = end_ms - frontend.monotonic_ms()) {
     KZ_RETURN_IF_ERROR(check_interrupt(frontend));
     frontend.progress(fmt::format("pausing for {} s before the next restart", (left_ms + 999) / 1000));
@@ -113,10 +103,9 @@ bool Roll::changes_release(const std::string& host) const {
 }
 
 Fallible<void> Roll::restart(const std::string& host, const AwaitRecovery& await_recovery) {
-  ++restarts_;
+  has_restarted_ = true;
   KZ_RETURN_IF_ERROR(run_step({host}, StepAction::kRestart));
-  Fallible<void> recovered = await_recovery();
-  if (recovered && options.check_server) recovered = options.check_server(change(host));
+  const Fallible<void> recovered = await_recovery();
   return recovered ? recovered : std::unexpected(put_back(host, recovered.error(), await_recovery));
 }
 
@@ -125,12 +114,10 @@ Failure Roll::put_back(const std::string& host, Failure cause, const AwaitRecove
   if (cause.code == Errc::kUnreachable || cause.code == Errc::kCancelled) return cause;
   cause = with_current_output(deployment, {host, role}, std::move(cause));
 
-  // There must be something to go back to: an earlier release, or Apache's server. An adopted server has no release
-  // until kz replaces it.
+  // There must be an earlier release to go back to.
   const std::string& earlier = earlier_release_.at(host);
   const bool was_running = change(host).kind == ChangeKind::kRestart;
-  const bool may_replace_apache = apache_install(deployment.host(host), role) != nullptr && !change(host).target.apache;
-  if (!changes_release(host) || (earlier.empty() && !was_running && !may_replace_apache)) return cause;
+  if (!changes_release(host) || earlier.empty()) return cause;
 
   Fallible<void> done;
   if (!was_running) done = run_and_refresh({{host, {.role = role, .action = StepAction::kStop, .kill = options.kill}}});

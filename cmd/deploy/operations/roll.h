@@ -11,10 +11,10 @@ namespace kz::deploy {
 // Used by run_plan(), on its thread.
 class Roll {
  public:
-  // Keeps `facts` up to date with each step, and records each finished change in `result`. `restart_count` is shared by
-  // the rolls of a run. The arguments must outlive this object.
+  // Keeps `facts` up to date with each step. `has_restarted` is shared by the rolls of a run. The arguments must
+  // outlive this object.
   Roll(Deployment& target, ClusterFacts& observed, const RunOptions& settings, Role servers, const Plan& plan,
-       RunResult& outcome, size_t& restart_count);
+       bool& has_restarted);
 
   Deployment& deployment;
   ClusterFacts& facts;
@@ -26,8 +26,6 @@ class Roll {
   HostNames to_restart() const;
   HostNames to_change_live() const;
   const ServerChange& change(const std::string& host) const { return *pending_.at(host); }
-  // Whether a restart is left and RunOptions::restarts_max allows it.
-  bool has_next_restart() const;
 
   std::string name(const std::string& host) const { return server_text(deployment.spec(), {host, role}); }
   HostNames running() const;
@@ -41,8 +39,8 @@ class Roll {
   Fallible<void> pause();
 
   using AwaitRecovery = std::function<Fallible<void>()>;
-  // Restarts a server, awaits its recovery and calls RunOptions::check_server. If either fails, this puts the server
-  // back and awaits that recovery. Ignores Ctrl-C.
+  // Restarts a server and awaits its recovery. If that fails, this puts the server back and awaits that recovery.
+  // Ignores Ctrl-C.
   Fallible<void> restart(const std::string& host, const AwaitRecovery& await_recovery);
   // Returns a server that has not recovered to its earlier release, running only if it was running before. A server
   // that the cluster needs stays as it is. Returns the whole failure.
@@ -59,8 +57,7 @@ class Roll {
   std::map<std::string, const ServerChange*> pending_;
   std::map<std::string, std::string> earlier_release_;  // the id of `current` before the run; empty if there was none
   std::map<std::string, int64_t> checked_ms_;
-  RunResult& result_;
-  size_t& restarts_;
+  bool& has_restarted_;
 };
 
 }  // namespace kz::deploy

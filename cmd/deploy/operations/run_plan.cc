@@ -1,14 +1,13 @@
 #include "cmd/deploy/operations/run_plan.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <iterator>
+#include <map>
 #include <string>
 #include <utility>
 
-#include <map>
 #include "cmd/deploy/model/cluster_requests.h"
 #include "cmd/deploy/operations/broker_roll.h"
 #include "cmd/deploy/operations/records.h"
@@ -22,8 +21,8 @@
 namespace kz::deploy {
 namespace {
 
-// Apache's server and a server's current release are on the host already.
-bool needs_staging(const ServerChange& change) { return !change.target.id.empty() && !change.target.apache; }
+// A server's current release is on the host already.
+bool needs_staging(const ServerChange& change) { return !change.target.id.empty(); }
 
 Fallible<void> stage_host(const Deployment& deployment, const ClusterFacts& facts, const Plan& plan,
                           const std::string& host) {
@@ -73,61 +72,6 @@ int64_t count_changes(const Plan& plan, ChangeKind kind) {
   return std::ranges::count(plan.changes, kind, &ServerChange::kind);
 }
 
-// Whether the plan puts Apache's broker in the place of one of kz's.
-bool brings_back_apache_broker(const ClusterFacts& facts, const Plan& plan) {
-  return std::ranges::any_of(plan.changes, [&facts](const ServerChange& change) {
-    if (change.server.role != Role::kBroker || !change.target.apache) return false;
-    const ServerFacts* server = server_facts(facts, change.server);
-    return server != nullptr && !(server->started && server->started->apache);
-  });
-}
-
-// Only kz's brokers can have groups with group.protocol=consumer. A stopped broker counts by the release that it would
-// start with.
-bool may_have_consumer_protocol_groups(const ClusterFacts& facts) {
-  return std::ranges::any_of(facts.hosts, [](const auto& entry) {
-    const ServerFacts& broker = entry.second.broker;
-    const std::optional<Release>& release = broker.running() ? broker.started : broker.current;
-    return release && !release->apache;
-  });
-}
-
-std::string group_sample_text(const GroupSample& sample) {
-  return fmt::format("{} ({}{})", count_text(sample.count, "group"), fmt::join(sample.first, ", "),
-                     sample.count > std::ssize(sample.first) ? ", ..." : "");
-}
-
-// Groups with members get a finding at `level`. A failed listing is only a warning, because a rollback must remain
-// possible while the cluster is unhealthy.
-Fallible<cmd::Findings> check_consumer_protocol_groups(Deployment& deployment, cmd::Level level) {
-  const Fallible<ConsumerProtocolGroups> groups = deployment.call_kafka(ListConsumerProtocolGroups{});
-  if (!groups && groups.error().code == Errc::kUnreachable) return std::unexpected(groups.error());
-  cmd::Findings findings;
-  if (!groups) {
-    findings.push_back({cmd::Level::kWarning, "",
-                        "could not check for groups with group.protocol=consumer, which Apache's brokers do not "
-                        "serve: " +
-                            groups.error().what(),
-                        "restart such consumers with group.protocol=classic"});
-    return findings;
-  }
-
-  if (groups->active.count > 0) {
-    findings.push_back({level, "",
-                        "Apache's brokers do not serve group.protocol=consumer, so the members of " +
-                            group_sample_text(groups->active) + " would fail",
-                        "stop all consumers of each group, and start them with group.protocol=classic; the group "
-                        "keeps its offsets"});
-  }
-  if (groups->empty.count > 0) {
-    findings.push_back({cmd::Level::kWarning, "",
-                        "the last members of " + group_sample_text(groups->empty) +
-                            " used group.protocol=consumer, which Apache's brokers do not serve",
-                        "set group.protocol=classic before these consumers start again; the offsets are kept"});
-  }
-  return findings;
-}
-
 }  // namespace
 
 Fallible<void> check_outages(Deployment& deployment, const ClusterFacts& facts, const Plan& plan,
@@ -157,11 +101,6 @@ Fallible<void> check_outages(Deployment& deployment, const ClusterFacts& facts, 
                        fmt::format("its restart interrupts {}:{}", count_text(verdict->outage_count, "partition"),
                                    partition_lines(verdict->outages, verdict->outage_count)),
                        "`kz rebalance` can raise their replication factor"});
-  }
-
-  if (brings_back_apache_broker(facts, plan) && may_have_consumer_protocol_groups(facts)) {
-    KZ_TRY(const cmd::Findings groups, check_consumer_protocol_groups(deployment, level));
-    outages.insert(outages.end(), groups.begin(), groups.end());
   }
 
   deployment.frontend().print_findings(outages);
@@ -211,8 +150,8 @@ Fallible<void> stage_plan(Deployment& deployment, const ClusterFacts& facts, con
   return {};
 }
 
-Fallible<RunResult> run_plan(Deployment& deployment, const ClusterFacts& facts, const Plan& plan,
-                             const RunOptions& options) {
+Fallible<void> run_plan(Deployment& deployment, const ClusterFacts& facts, const Plan& plan,
+                        const RunOptions& options) {
   KZ_RETURN_IF_ERROR(check_interrupt(deployment.frontend()));
   KZ_RETURN_IF_ERROR(require_data(deployment, facts, plan));
   KZ_RETURN_IF_ERROR(stage_plan(deployment, facts, plan));
@@ -220,17 +159,15 @@ Fallible<RunResult> run_plan(Deployment& deployment, const ClusterFacts& facts, 
   if (options.after_staging) KZ_RETURN_IF_ERROR(options.after_staging());
 
   ClusterFacts observed = facts;
-  RunResult result;
-  size_t restart_count = 0;
+  bool has_restarted = false;
   for (const Role role : options.role_order) {
-    if (result.changed.size() < plan.changes.size()) KZ_RETURN_IF_ERROR(check_interrupt(deployment.frontend()));
-    Roll roll(deployment, observed, options, role, plan, result, restart_count);
+    const auto has_role = [role](const ServerChange& change) { return change.server.role == role; };
+    if (std::ranges::any_of(plan.changes, has_role)) KZ_RETURN_IF_ERROR(check_interrupt(deployment.frontend()));
+    Roll roll(deployment, observed, options, role, plan, has_restarted);
     KZ_RETURN_IF_ERROR(role == Role::kBroker ? roll_brokers(roll) : roll_zookeeper(roll));
-    if (!roll.to_restart().empty()) break;  // restarts_max has ended the run
     if (options.after_role) KZ_RETURN_IF_ERROR(options.after_role(role));
   }
-  result.remaining = plan.changes.size() - result.changed.size();
-  return result;
+  return {};
 }
 
 Fallible<void> confirm_plan(Deployment& deployment, const ClusterFacts& facts, const Plan& plan,
@@ -253,16 +190,10 @@ Fallible<void> confirm_plan(Deployment& deployment, const ClusterFacts& facts, c
     return frontend.confirm(fmt::format("Reconfigure {}?", count_text(live, "running server")), "");
   }
   const int64_t stopped = std::ranges::count_if(plan.changes, [](const ServerChange& change) {
-    return change.kind == ChangeKind::kStart && !change.differences.empty() && !change.target.apache;
+    return change.kind == ChangeKind::kStart && !change.differences.empty();
   });
   if (stopped > 0) return frontend.confirm(fmt::format("Change and start {}?", count_text(stopped, "server")), "");
   return {};
-}
-
-Fallible<RunResult> confirm_and_run_plan(Deployment& deployment, const ClusterFacts& facts, const Plan& plan,
-                                         const RunOptions& options) {
-  KZ_RETURN_IF_ERROR(confirm_plan(deployment, facts, plan, options));
-  return run_plan(deployment, facts, plan, options);
 }
 
 }  // namespace kz::deploy

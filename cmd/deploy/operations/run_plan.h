@@ -7,10 +7,8 @@
 //
 // The run keeps no state. After it was killed, a new plan contains exactly the changes that are left.
 #pragma once
-#include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <limits>
 #include <vector>
 
 #include "cmd/deploy/model/host_requests.h"
@@ -33,14 +31,10 @@ struct RunOptions {
   bool accept_quorum_loss = false;                    // like accept_outage, but only for ZooKeeper
   bool confirmed = false;                             // the operator has already been asked
   std::vector<Role> role_order{Role::kZooKeeper, Role::kBroker};
-  // The run ends successfully after this many restarts of running servers.
-  size_t restarts_max = std::numeric_limits<size_t>::max();
 
   // The hooks are optional and run on the caller's thread. A failure ends the run.
   std::function<Fallible<void>()> after_staging{};   // all hosts are prepared, and no server has been touched
   std::function<Fallible<void>(Role)> after_role{};  // the servers of this role have recovered, even if none changed
-  // A restarted server or a started broker has recovered. A failure puts it back.
-  std::function<Fallible<void>(const ServerChange&)> check_server{};
   // Called with the latest facts before the steps of these servers begin. A failure ends the run.
   std::function<Fallible<void>(const ClusterFacts&, const std::vector<ServerName>&)> before_steps{};
 
@@ -49,12 +43,7 @@ struct RunOptions {
   }
 };
 
-struct RunResult {
-  std::vector<ServerName> changed{};  // in order
-  size_t remaining = 0;               // the changes that restarts_max has left undone
-};
-
-// Fails if the plan makes ZooKeeper, a partition or a consumer group unavailable by design, unless accept_outage is
+// Fails if the plan makes ZooKeeper or a partition unavailable by design, unless accept_outage is
 // set, in which case it prints a warning. Call it before asking for confirmation.
 Fallible<void> check_outages(Deployment& deployment, const ClusterFacts& facts, const Plan& plan,
                              const RunOptions& options);
@@ -69,16 +58,11 @@ Fallible<void> stage_plan(Deployment& deployment, const ClusterFacts& facts, con
 // The hosts must be locked, and `facts` must be those of the plan. A target with an empty id stands for the server's
 // current release. The failure of a server includes its last log lines. Even for an empty plan, this waits until the
 // running servers have recovered.
-Fallible<RunResult> run_plan(Deployment& deployment, const ClusterFacts& facts, const Plan& plan,
-                             const RunOptions& options);
+Fallible<void> run_plan(Deployment& deployment, const ClusterFacts& facts, const Plan& plan, const RunOptions& options);
 
 // Prints the plan and its findings, calls check_outages(), and asks for confirmation if the plan changes an installed
 // server. A loss of security needs accept_insecure.
 Fallible<void> confirm_plan(Deployment& deployment, const ClusterFacts& facts, const Plan& plan,
                             const RunOptions& options);
-
-// confirm_plan(), followed by run_plan().
-Fallible<RunResult> confirm_and_run_plan(Deployment& deployment, const ClusterFacts& facts, const Plan& plan,
-                                         const RunOptions& options);
 
 }  // namespace kz::deploy

@@ -53,12 +53,11 @@ ServerStatus observed_status(const HostSpec& host, Role role, const ClusterFacts
   }
   if (found->running()) status.pid = found->pid;
 
-  const bool installed = found->current || apache_install(host, role) != nullptr;
   const bool data_missing = !missing_data_findings(host, role, facts.hosts.at(host.name)).empty();
   status.state = found->step_running ? "changing"
                  : found->running()  ? (serving ? "running" : "not serving")
                  : data_missing      ? "data missing"
-                 : installed         ? "stopped"
+                 : found->current    ? "stopped"
                                      : "not installed";
   return status;
 }
@@ -87,7 +86,7 @@ std::string unfinished_revision(const ClusterSpec& spec, const ClusterFacts& fac
   // An `apply` is unfinished if one server still needs a revision that another already has.
   const bool applying = std::ranges::any_of(plan.changes, [&](const ServerChange& change) {
     const ServerFacts* found = server_facts(facts, change.server);
-    if (found == nullptr || change.target.apache) return false;
+    if (found == nullptr) return false;
     return (!found->current || found->current->id != change.target.id) && has_revision(change.target.revision);
   });
   return applying ? "apply" : "";

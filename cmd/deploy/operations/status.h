@@ -16,7 +16,7 @@ struct ServerStatus {
   // "data missing", "not installed", "unreachable" or "foreign" (the host belongs to another cluster)
   std::string state{};
   std::optional<int32_t> pid{};
-  std::optional<std::string> version{};  // such as "kz 1.0.0 (5f3a9c01)" or "Apache 3.4.0"
+  std::optional<std::string> version{};  // such as "kz 1.0.0 (5f3a9c01)"
   std::optional<std::string> mode{};     // ZooKeeper's mode, or "controller"
   std::optional<std::string> drift{};  // what `apply` would do: "none", "install", "start", "restart" or "reconfigure"
 };

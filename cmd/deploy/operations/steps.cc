@@ -51,7 +51,7 @@ Fallible<Poll> check_zookeeper_stop(const Deployment& deployment, const HostName
   if (!leader) return Poll{false, 0, "cannot check whether ZooKeeper needs " + names + ": no server is seen serving"};
 
   KZ_TRY(const ClusterFacts facts, fresh_facts(deployment, {*leader}));
-  return Poll{server_membership(deployment.spec(), facts, deployment.host(*leader)).is_quorum(others), 0,
+  return Poll{server_membership(facts, *leader).is_quorum(others), 0,
               "ZooKeeper would lose its quorum without " + names};
 }
 

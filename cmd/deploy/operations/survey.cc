@@ -203,12 +203,4 @@ Fallible<ClusterFacts> lock_and_gather_facts(Deployment& deployment, const std::
   return facts;
 }
 
-Fallible<ClusterFacts> begin_change(Deployment& deployment, const std::string& lock_owner, int64_t stall_timeout_ms) {
-  KZ_RETURN_IF_ERROR(deployment.lock(lock_owner));
-  KZ_RETURN_IF_ERROR(deployment.require_all_hosts());
-  KZ_TRY(ClusterFacts facts, lock_and_gather_facts(deployment, lock_owner, stall_timeout_ms));
-  KZ_RETURN_IF_ERROR(select_binaries(deployment, facts));
-  return facts;
-}
-
 }  // namespace kz::deploy

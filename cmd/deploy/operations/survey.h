@@ -31,15 +31,10 @@ Fallible<void> reject_problems(Frontend& frontend, const cmd::Findings& findings
 // The same, but prints nothing unless there is a problem.
 Fallible<void> reject_only_problems(Frontend& frontend, const cmd::Findings& findings);
 
-// Like begin_change(), but for the connected hosts only, and without `binaries`. An operation that kills the servers
-// need not await their steps.
+// The start of every operation that changes servers. Locks the connected hosts, and waits for the steps that a killed
+// run has left running, which an operation that kills the servers need not do. Fails if they belong to another cluster.
 Fallible<ClusterFacts> lock_and_gather_facts(Deployment& deployment, const std::string& lock_owner,
                                              int64_t stall_timeout_ms = kDefaultStallTimeoutMs,
                                              bool await_steps = true);
-
-// The start of every operation that changes servers. Requires all hosts, locks them, waits for the steps that a killed
-// run has left running, and returns the facts with `binaries`. Fails if the servers belong to another cluster.
-Fallible<ClusterFacts> begin_change(Deployment& deployment, const std::string& lock_owner,
-                                    int64_t stall_timeout_ms = kDefaultStallTimeoutMs);
 
 }  // namespace kz::deploy

@@ -18,10 +18,8 @@ namespace {
 constexpr int64_t kEnsembleGraceMs = 15'000;
 constexpr const char* kEnsembleRemedy = "`kz deploy logs --role zookeeper` shows why";
 
-zk::QuorumConfig membership_after(const ClusterSpec& spec, const ClusterFacts& facts, const ServerChange& change) {
-  const HostSpec& host = *host_named(spec, change.server.host);
-  if (!change.target.id.empty()) return release_membership(spec, host, change.target);
-  return server_membership(spec, facts, host);
+zk::QuorumConfig membership_after(const ClusterFacts& facts, const ServerChange& change) {
+  return change.target.id.empty() ? server_membership(facts, change.server.host) : release_membership(change.target);
 }
 
 struct EnsembleView {
@@ -53,7 +51,7 @@ class EnsembleWatch {
     // The zxid to reach is fixed when a leader is first seen. Otherwise the servers would chase it under load.
     if (*view.leader != leader_) leader_zxid_ = view.states.at(*view.leader).zxid;
     leader_ = *view.leader;
-    view.membership = server_membership(deployment.spec(), roll_.facts, deployment.host(leader_));
+    view.membership = server_membership(roll_.facts, leader_);
     for (const auto& [host, state] : view.states) {
       const ServerId id = deployment.host(host).zookeeper->id;
       if (has_caught_up(state, leader_zxid_) || !view.membership.servers.contains(id)) {
@@ -152,7 +150,7 @@ Fallible<std::string> await_next_zookeeper(Roll& roll) {
         // membership.
         const bool is_leader = restart_rank(view.states[next]) == 3;
         const zk::QuorumConfig membership =
-            is_leader ? membership_after(spec, roll.facts, roll.change(next)) : view.membership;
+            is_leader ? membership_after(roll.facts, roll.change(next)) : view.membership;
         const ServerId id = roll.deployment.host(next).zookeeper->id;
         view.ready.erase(id);
 
@@ -176,7 +174,7 @@ Fallible<void> start_zookeeper_servers(Roll& roll) {
 
   // If the ensemble does not serve even now, the servers that are due for a restart get it together. There is no
   // service to interrupt, and one server alone could not recover if the old settings are the cause.
-  if (roll.has_next_restart()) {
+  if (!roll.to_restart().empty()) {
     KZ_TRY(const bool idle, ensemble_is_idle(roll));
     if (idle) {
       const HostNames restarted = roll.to_restart();
@@ -206,8 +204,8 @@ Fallible<void> roll_zookeeper(Roll& roll) {
   roll.finish(live, "Updated", live_ms);
 
   std::string culprit;
-  const bool restarts = roll.has_next_restart();
-  while (roll.has_next_restart()) {
+  const bool restarts = !roll.to_restart().empty();
+  while (!roll.to_restart().empty()) {
     KZ_RETURN_IF_ERROR(roll.pause());
     KZ_TRY(const std::string host, await_next_zookeeper(roll));
     KZ_RETURN_IF_ERROR(check_interrupt(frontend));
@@ -236,8 +234,7 @@ std::string zookeeper_outage(const ClusterSpec& spec, const ClusterFacts& facts,
     const HostSpec& host = *host_named(spec, change.server.host);
     ZooKeeperIds others = available;
     others.erase(host.zookeeper->id);
-    if (!server_membership(spec, facts, host).is_quorum(others) ||
-        !membership_after(spec, facts, change).is_quorum(others)) {
+    if (!server_membership(facts, host.name).is_quorum(others) || !membership_after(facts, change).is_quorum(others)) {
       return server_text(spec, change.server);
     }
   }

@@ -8,12 +8,10 @@
 #include <set>
 
 #include "cmd/deploy/model/layout.h"
-#include "cmd/deploy/planning/apache_config.h"
 #include "cmd/deploy/planning/identity.h"
 #include "cmd/deploy/planning/render.h"
 #include "cmd/deploy/planning/secure_settings.h"
 #include "cmd/deploy/planning/topology.h"
-#include "core/text/join.h"
 #include "core/text/text.h"
 #include "core/zk/config/quorum_config.h"
 
@@ -163,7 +161,6 @@ bool has_spec_ports(const ClusterSpec& spec, const HostSpec& host, const Release
 // A server on another port looks as if it were down, so nothing would protect its quorum or its partitions.
 void check_port_change(const ClusterSpec& spec, const HostSpec& host, const ServerFacts& server, const Release& target,
                        cmd::Findings& out) {
-  if (apache_install(host, target.role) != nullptr) return;
   const std::string where = server_label(host.name, target.role);
   const char* const keys = target.role == Role::kBroker ? "port or internal-port" : "zookeeper-port";
   if (!has_spec_ports(spec, host, target)) {
@@ -175,17 +172,6 @@ void check_port_change(const ClusterSpec& spec, const HostSpec& host, const Serv
                                "`kz deploy apply`; or stop the whole cluster",
                                host.name, role_name(target.role))});
   }
-}
-
-// The file of an adopted server may name its directories relative to the working directory.
-Settings with_absolute_dirs(const Release& release) {
-  Settings settings = release_settings(release);
-  for (const char* key : {"log.dirs", "dataDir", "dataLogDir"}) {
-    if (!settings.contains(key)) continue;
-    settings[key] = join(comma_list(settings[key]), ",",
-                         [&](const std::string& dir) { return absolute_from(release.directory, dir); });
-  }
-  return settings;
 }
 
 }  // namespace
@@ -225,7 +211,7 @@ void check_membership(const ClusterSpec& spec, const ClusterFacts& facts, cmd::F
 
 void check_target(const ClusterSpec& spec, const HostSpec& host, const ServerFacts& server, const Release& target,
                   cmd::Findings& out) {
-  if (!server.current || server.current->apache || target.apache) return;
+  if (!server.current) return;
   const Release& current = *server.current;
   const std::string unit = unit_name(spec.name, host, target.role);
   if (!current.unit.empty() && !current.unit.contains("=" + unit.substr(0, unit.rfind('.')) + "\n")) {
@@ -235,7 +221,7 @@ void check_target(const ClusterSpec& spec, const HostSpec& host, const ServerFac
   }
   check_secure_change(spec, host, server, target, out);
   check_port_change(spec, host, server, target, out);
-  const Settings installed = with_absolute_dirs(current), wanted = with_absolute_dirs(target);
+  const Settings installed = release_settings(current), wanted = release_settings(target);
   if (target.role == Role::kBroker) {
     check_broker_identity(host, installed, wanted, out);
   } else {

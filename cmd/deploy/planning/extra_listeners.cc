@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "cmd/deploy/planning/apache_config.h"
 #include "cmd/deploy/planning/topology.h"
 #include "core/base/failure.h"
 #include "core/config/kafka_config.h"
@@ -66,7 +65,6 @@ Fallible<void> check_own_listeners(const ClusterSpec& spec, const HostSpec& host
   const BrokerSpec& broker = *host.broker;
   if (spec.secure) return failure("secure = true determines the inter-broker listener", "remove the key that sets it");
   if (!broker.settings.contains(kBoundListenersKey)) {
-    if (broker.apache) return {};  // they are in its file
     return failure("cluster.toml selects the inter-broker listener, so kz deploy derives no listeners",
                    "set kafka.listeners in the host's table, and kafka.advertised.listeners if they differ");
   }
@@ -77,6 +75,19 @@ Fallible<void> check_own_listeners(const ClusterSpec& spec, const HostSpec& host
 }
 
 }  // namespace
+
+Fallible<kafka::Endpoint> inter_broker_endpoint(const Settings& settings) {
+  // The other keys may have variables, which only the host can resolve.
+  config::ConfigMap selected;
+  for (const char* key :
+       {kBoundListenersKey, kAdvertisedListenersKey, kListenerProtocolsKey, "control.plane.listener.name",
+        "inter.broker.listener.name", "security.inter.broker.protocol"}) {
+    if (settings.contains(key)) selected.emplace(key, settings.at(key));
+  }
+  const auto parsed = config::KafkaConfig::from(selected);
+  if (!parsed) return failure(parsed.error().to_string());
+  return *std::ranges::find(parsed->advertised, parsed->inter_broker_listener, &kafka::Endpoint::listener);
+}
 
 bool has_own_listeners(const HostSpec& host) {
   return host.broker && (host.broker->settings.contains("inter.broker.listener.name") ||
@@ -113,20 +124,16 @@ void check_extra_listeners(const ClusterSpec& spec, cmd::Findings& out) {
       if (std::ranges::count(out, what, &cmd::Finding::what) == 0)
         out.push_back({cmd::Level::kProblem, host->name, what, remedy});
     };
-    const std::optional<ApacheInstall>& apache = host->broker->apache;
-    if (has_own_listeners(*host) && (!apache || apache->finished)) {
+    if (has_own_listeners(*host)) {
       if (const auto valid = check_own_listeners(spec, *host); !valid)
         report(valid.error().what(), valid.error().remedy);
       continue;
     }
-    if (!has_own_listeners(*host) && std::ranges::none_of(host->broker->settings, [](const auto& entry) {
-          return is_listener_list_key(entry.first);
-        }))
+    if (std::ranges::none_of(host->broker->settings,
+                             [](const auto& entry) { return is_listener_list_key(entry.first); }))
       continue;
     const auto listeners = parse_extra_listeners(*host);
-    if (apache) {
-      report("the listeners of adopted brokers are those of Apache's files", "change them in " + apache->config);
-    } else if (!listeners) {
+    if (!listeners) {
       report(listeners.error().text(), "list only the additional listeners, such as listeners = \"EXTERNAL://:9094\"");
     } else if (spec.secure) {
       for (const ExtraListener& listener : *listeners) {

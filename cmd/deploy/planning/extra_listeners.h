@@ -7,6 +7,7 @@
 
 #include "cmd/checks/finding.h"
 #include "cmd/deploy/model/spec.h"
+#include "core/base/failure.h"
 #include "core/kafka/endpoint.h"
 
 namespace kz::deploy {
@@ -22,6 +23,9 @@ bool is_listener_list_key(std::string_view key);
 // Whether the broker's settings select the inter-broker listener. They then have all listeners, and kz deploy adds
 // none.
 bool has_own_listeners(const HostSpec& host);
+
+// The advertised listener that other brokers connect to.
+Fallible<kafka::Endpoint> inter_broker_endpoint(const Settings& settings);
 
 // Empty if the host has no broker or has its own listeners, or if check_extra_listeners() rejects the syntax of its
 // keys.

@@ -121,7 +121,15 @@ std::string spec_fingerprint(ClusterSpec spec) {
   spec.binaries.clear();
   for (HostSpec& host : spec.hosts) host.ssh = {};
   std::ranges::sort(spec.hosts, {}, &HostSpec::name);
-  return content_id({boost::json::serialize(boost::json::value_from(spec))});
+
+  // The hosts remember the fingerprints of 0.4.0, whose servers had one more member.
+  boost::json::value json = boost::json::value_from(spec);
+  for (boost::json::value& host : json.at("hosts").as_array()) {
+    for (const Role role : kRoles) {
+      if (boost::json::object* server = host.at(role_name(role)).if_object()) server->emplace("apache", nullptr);
+    }
+  }
+  return content_id({boost::json::serialize(json)});
 }
 
 std::vector<RemovedHost> removed_hosts(const ClusterFacts& facts) {
@@ -283,10 +291,8 @@ bool serves_without_missing_data(const HostSpec& host, const std::optional<Relea
 std::vector<std::string> unclaimed_data_dirs(const HostSpec& host, const Release& release, const HostFacts& facts) {
   const ServerFacts& server = facts.server(release.role);
   std::vector<std::string> unclaimed;
-  if (release.apache || facts.returned || server.step_running) return unclaimed;
-  // An adopted server's file may spell the directories differently. check_location() has compared them.
-  const bool adopted = apache_install(host, release.role) != nullptr;
-  const std::vector<std::string> used = adopted ? data_dirs(host, release.role) : release_data_dirs(release);
+  if (facts.returned || server.step_running) return unclaimed;
+  const std::vector<std::string> used = release_data_dirs(release);
   const std::vector<std::string> missing = missing_data_dirs(host, release.role, facts);
   for (const DataDirFacts& dir : server.dirs) {
     if (dir.owned || std::ranges::count(used, dir.path) == 0) continue;

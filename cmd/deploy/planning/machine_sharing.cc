@@ -10,7 +10,6 @@ namespace {
 struct UsedDir {
   std::string path;
   std::string_view key;
-  bool adopted = false;
 };
 
 std::vector<UsedDir> used_dirs(const HostSpec& host) {
@@ -18,7 +17,7 @@ std::vector<UsedDir> used_dirs(const HostSpec& host) {
   for (const Role role : kRoles) {
     if (!host.has(role)) continue;
     for (const std::string& dir : data_dirs(host, role)) {
-      out.push_back({dir, role == Role::kBroker ? "log-dirs" : "zookeeper-dir", apache_install(host, role) != nullptr});
+      out.push_back({dir, role == Role::kBroker ? "log-dirs" : "zookeeper-dir"});
     }
   }
   return out;
@@ -56,7 +55,7 @@ void check_shared_dirs(const HostSpec& a, const HostSpec& b, cmd::Findings& out)
       const UsedDir &x = first[i], &y = second[k];
       if (!is_within(x.path, y.path) && !is_within(y.path, x.path)) continue;
       if (&a == &b && x.key == "zookeeper-dir" && y.key == x.key) continue;  // dataLogDir may be inside dataDir
-      out.push_back({x.adopted && y.adopted ? cmd::Level::kWarning : cmd::Level::kProblem, b.name,
+      out.push_back({cmd::Level::kProblem, b.name,
                      fmt::format("{} {} overlaps {} {} of {}", y.key, y.path, x.key, x.path, a.name),
                      "use separate directories, so that removing one server cannot delete another's files"});
     }

@@ -53,7 +53,7 @@ bool owns_any(const ReachedHost& host, const std::set<std::string>& ips) {
 
 // The servers bind all interfaces, so a host may resolve its own name to a loopback address, as Debian does.
 void check_own_loopback(const ClusterSpec& spec, const HostSpec& host, cmd::Findings& out) {
-  if (!host.zookeeper || host.zookeeper->apache || is_loopback(host.address)) return;
+  if (!host.zookeeper || is_loopback(host.address)) return;
   if (lower(setting_value(server_settings(spec, host, Role::kZooKeeper), "quorumListenOnAllIPs").value_or("")) !=
       "false")
     return;

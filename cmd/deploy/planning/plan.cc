@@ -7,7 +7,6 @@
 #include <set>
 #include <utility>
 
-#include "cmd/deploy/planning/apache_release.h"
 #include "cmd/deploy/planning/change_checks.h"
 #include "cmd/deploy/planning/identity.h"
 #include "cmd/deploy/planning/live_settings.h"
@@ -45,15 +44,13 @@ std::vector<Difference> setting_differences(const Settings& before, const Settin
   return out;
 }
 
-// Compares everything except the keys of the configuration file. Other files and variables may hold secrets, so they
+// Compares everything except the keys of the configuration file. Other files may hold secrets, so they
 // are shown as hashes.
 std::vector<Difference> process_differences(const Release& from, const Release& to) {
-  if (from.apache && to.apache) return {};
   std::vector<Difference> out;
-  if (from.apache || to.apache || from.binary_sha256 != to.binary_sha256) {
+  if (from.binary_sha256 != to.binary_sha256) {
     out.push_back({"binary", binary_label(from), binary_label(to)});
   }
-  if (from.apache || to.apache) return out;
   if (from.user != to.user) out.push_back({"user", from.user, to.user});
   if (from.directory != to.directory) out.push_back({"directory", from.directory, to.directory});
   const auto compare = [&](const std::string& name, const std::string& before, const std::string& after) {
@@ -66,10 +63,6 @@ std::vector<Difference> process_differences(const Release& from, const Release& 
   for (const std::string& name : keys_in({&from.files, &to.files})) {
     if (name == config_file_name(to.role)) continue;
     compare(name, setting_value(from.files, name).value_or(""), setting_value(to.files, name).value_or(""));
-  }
-  for (const std::string& name : keys_in({&from.environment, &to.environment})) {
-    compare("$" + name, setting_value(from.environment, name).value_or(""),
-            setting_value(to.environment, name).value_or(""));
   }
   return out;
 }
@@ -127,7 +120,7 @@ std::optional<ServerChange> plan_server(const HostSpec& host, const ServerFacts&
   const std::string where = server_label(host.name, target.role);
   ServerChange change{.server = {host.name, target.role}, .target = target};
   if (!server.running() && !server.current) {
-    change.kind = apache_install(host, target.role) != nullptr ? ChangeKind::kStart : ChangeKind::kInstall;
+    change.kind = ChangeKind::kInstall;
     change.differences.push_back({"binary", std::nullopt, binary_label(target)});
     return change;
   }
@@ -149,20 +142,15 @@ std::optional<ServerChange> plan_server(const HostSpec& host, const ServerFacts&
     const BrokerState* state = registered_broker(facts, host.broker->id);
     dynamic = dynamic_settings(server, state, wanted);
     if (state != nullptr) report_hidden_settings(where, *state, dynamic, wanted, findings);
-    if (started.apache && !target.apache) {
-      const std::string pinned = setting_value(wanted, kProtocolVersionSetting).value_or("");
-      change.differences.push_back({kProtocolVersionSetting, std::nullopt, pinned});
-    } else if (!target.apache) {
-      compare_broker_settings(release_settings(started), release_settings(server.current.value_or(started)), wanted,
-                              dynamic, state != nullptr && server.running(), change);
-    }
-  } else if (!started.apache && !target.apache) {
+    compare_broker_settings(release_settings(started), release_settings(server.current.value_or(started)), wanted,
+                            dynamic, state != nullptr && server.running(), change);
+  } else {
     append(setting_differences(release_settings(started), wanted));
   }
 
   if (server.running() && std::ranges::all_of(change.differences, &Difference::live)) {
     // The process is right, but the next start might still use another release.
-    if (change.differences.empty() && !target.apache && server.current && server.current->id != target.id) {
+    if (change.differences.empty() && server.current && server.current->id != target.id) {
       change.differences.push_back({"release", server.current->id, target.id, true});
     }
     if (change.differences.empty()) return std::nullopt;
@@ -181,14 +169,12 @@ std::optional<ServerChange> plan_server(const HostSpec& host, const ServerFacts&
 }  // namespace
 
 std::string binary_label(const Release& release) {
-  if (release.apache) return release.version.empty() ? "Apache" : "Apache " + release.version;
   return fmt::format("kz {} ({})", release.version, release.binary_sha256.substr(0, 8));
 }
 
 Plan plan_changes(const ClusterSpec& spec, const ClusterFacts& facts, const Targets& targets, bool overwrite_edits) {
   Plan plan;
   check_membership(spec, facts, plan.findings);
-  check_adopted_targets(spec, facts, targets, plan.findings);
   for (const Role role : kRoles) {
     for (const HostSpec* host : hosts_with(spec, role)) {
       const auto target = targets.find({host->name, role});
@@ -219,7 +205,7 @@ std::map<std::string, std::optional<std::string>> overrides_ended_by_restart(con
                                                                              const ServerName& server) {
   std::map<std::string, std::optional<std::string>> deletions;
   const ServerFacts& found = facts.hosts.at(server.host).server(server.role);
-  if (server.role != Role::kBroker || !found.current || found.current->apache) return deletions;
+  if (server.role != Role::kBroker || !found.current) return deletions;
   const BrokerState* state = registered_broker(facts, host_named(spec, server.host)->broker->id);
   if (state == nullptr) return deletions;
   for (const auto& [key, value] : dynamic_settings(found, state, {}).own) deletions[key] = std::nullopt;

@@ -17,18 +17,9 @@ namespace kz::deploy {
 // The release that each server should run.
 using Targets = std::map<ServerName, Release>;
 
-// Which implementation a server that was adopted from Apache should run.
-enum class Implementation : uint8_t {
-  kUnchanged,
-  kKz,
-  kKzOnly,  // kz with its highest protocol version, after which Apache's brokers cannot return
-  kApache,
-};
-
 // Renders the sealed releases of the servers on all hosts with facts. Their revision is that of an unfinished run with
 // the same releases, or else the next one. A server whose release would not change keeps its current one.
-Fallible<Targets> wanted_releases(const ClusterSpec& spec, const ClusterFacts& facts,
-                                  Implementation implementation = Implementation::kUnchanged);
+Fallible<Targets> wanted_releases(const ClusterSpec& spec, const ClusterFacts& facts);
 
 // Returns the previous releases of the servers that still have the latest revision. Empty if that revision was already
 // rolled back or was the first.
@@ -81,7 +72,7 @@ std::map<std::string, std::optional<std::string>> overrides_ended_by_restart(con
                                                                              const ClusterFacts& facts,
                                                                              const ServerName& server);
 
-// Such as "kz 1.0.0 (5f3a9c01)" or "Apache 3.4.0".
+// Such as "kz 1.0.0 (5f3a9c01)".
 std::string binary_label(const Release& release);
 
 // Formats the changes for the operator, by host and key.

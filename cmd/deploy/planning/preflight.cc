@@ -20,9 +20,7 @@ constexpr int64_t kLowSpaceBytes = 1024 * kMebibyte;
 constexpr int64_t kSlowFsyncMs = 100;
 constexpr int64_t kOpenFilesMin = 16384;
 
-bool is_installed(const HostSpec& host, Role role, const ServerFacts& server) {
-  return server.current || server.running() || apache_install(host, role) != nullptr;
-}
+bool is_installed(const ServerFacts& server) { return server.current || server.running(); }
 
 void check_privileges(const HostSpec& host, const HostFacts& facts, cmd::Findings& out) {
   const auto problem = [&](std::string what, std::string remedy) {
@@ -87,9 +85,7 @@ void check_busy_ports(const ClusterSpec& spec, const HostSpec& host, Role role, 
         port->pid == 0 ? "another process" : fmt::format("{} (pid {})", port->process, port->pid);
     out.push_back({cmd::Level::kProblem, server_label(host.name, role),
                    fmt::format("port {} is in use by {}", wanted.port, holder),
-                   fmt::format("stop that process or set another {}; to manage a running Apache cluster, use "
-                               "`kz deploy adopt`",
-                               wanted.key)});
+                   std::string("stop that process or set another ") + wanted.key});
   }
 }
 
@@ -101,8 +97,7 @@ void check_data_dir(const HostSpec& host, Role role, const ServerFacts& server, 
                    dir.path + " " + what, std::move(remedy)});
   };
   if (!dir.writable) {
-    const ApacheInstall* apache = apache_install(host, role);
-    const std::string user = apache != nullptr ? apache->user : host.user;
+    const std::string& user = host.user;
     report(true, "is not writable by " + (user.empty() ? "the server's user" : user),
            fmt::format("change its owner with `chown -R {} {}`, or set another {}",
                        user.empty() ? "USER" : shell_quote_for_display(user), shell_quote_for_display(dir.path), key));
@@ -114,7 +109,7 @@ void check_data_dir(const HostSpec& host, Role role, const ServerFacts& server, 
     }
   }
   if (is_temporary(dir.path) || dir.file_system == "tmpfs") {
-    report(!is_local(host) && !is_installed(host, role, server),
+    report(!is_local(host) && !is_installed(server),
            is_temporary(dir.path) ? "is a temporary directory, so the system may delete the data"
                                   : "is on tmpfs, so a reboot deletes the data",
            fmt::format("set {} to a directory on a disk, outside /tmp", key));
@@ -123,7 +118,7 @@ void check_data_dir(const HostSpec& host, Role role, const ServerFacts& server, 
   }
   if (dir.total_bytes > 0 && dir.free_bytes < kLowSpaceBytes) {
     // A running server must stay manageable, because lowering its retention may be the remedy.
-    report(dir.free_bytes < kStartSpaceBytes && !is_installed(host, role, server),
+    report(dir.free_bytes < kStartSpaceBytes && !is_installed(server),
            fmt::format("has only {} MiB of free space", dir.free_bytes / kMebibyte), "free some space on that disk");
   }
   if (dir.fsync_ms > kSlowFsyncMs && !is_local(host)) {
@@ -158,7 +153,7 @@ std::vector<StoredDir> stored_dirs(const ClusterSpec& spec, const ClusterFacts& 
 // A server that joins with data from another ensemble could win the election and replace the cluster's metadata.
 void check_stale_zookeeper_data(const std::vector<StoredDir>& dirs, cmd::Findings& out) {
   for (const StoredDir& joining : dirs) {
-    if (!joining.dir->has_data || is_installed(*joining.host, Role::kZooKeeper, *joining.server)) continue;
+    if (!joining.dir->has_data || is_installed(*joining.server)) continue;
     const std::string member = "server." + std::to_string(joining.host->zookeeper->id);
     const bool stale = std::ranges::any_of(dirs, [&](const StoredDir& other) {
       const std::optional<Release>& current = other.server->current;
@@ -201,7 +196,7 @@ void check_stored_cluster_ids(const ClusterSpec& spec, const ClusterFacts& facts
     if (id.empty()) continue;
     // Nothing ties the data to this file. It may be that of a stopped cluster from before there were owner files.
     const bool unknown = !stored.dir->owned && facts.hosts.at(stored.host->name).record.deploy_id.empty() &&
-                         !is_installed(*stored.host, Role::kBroker, *stored.server);
+                         !is_installed(*stored.server);
     if (expected.empty() && unknown && !empty_zookeeper) {
       out.push_back({cmd::Level::kProblem, server_label(stored.host->name, Role::kBroker),
                      fmt::format("{} has data of cluster {}, but the file has no cluster-id", stored.dir->path, id),
@@ -228,7 +223,7 @@ cmd::Findings check_empty_quorum(const ClusterSpec& spec, const ClusterFacts& fa
   if (spec.cluster_id.empty() || (survivor == dirs.end() && sees_whole_ensemble(spec, facts))) return {};
 
   // New voters join one at a time, so they do not count until a survivor lists them.
-  const bool lists_voters = survivor != dirs.end() && survivor->server->current && !survivor->server->current->apache;
+  const bool lists_voters = survivor != dirs.end() && survivor->server->current;
   const Settings installed = lists_voters ? release_settings(*survivor->server->current) : Settings{};
   size_t voter_count = 0;
   std::vector<std::string> empty, unknown;

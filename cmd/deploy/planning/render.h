@@ -2,12 +2,11 @@
 // arguments, because a release that differs between two runs would restart the server.
 #pragma once
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
-#include <set>
 #include "cmd/deploy/model/facts.h"
-#include "core/base/failure.h"
 
 namespace kz::deploy {
 
@@ -20,7 +19,7 @@ std::string properties_text(const Settings& settings);
 Settings parse_settings(const std::string& text);
 // The keys of the release's configuration file.
 Settings release_settings(const Release& release);
-// Returns the words of the settings and of the environment that look like absolute paths.
+// Returns the words of the settings that look like absolute paths.
 std::set<std::string> mentioned_paths(const Release& release);
 
 // The command line of a server whose release is in `release_dir`, starting with the binary.
@@ -28,10 +27,7 @@ std::vector<std::string> server_command(Role role, const std::string& release_di
 
 // Resolves ServiceManager::kAuto.
 bool uses_systemd(const HostSpec& host, const HostFacts& facts);
-// The file of a release from which systemd reads its variables. They may hold secrets, and all users can read a unit.
-inline constexpr const char* kEnvironmentFileName = "environment";
-std::string environment_file_text(const Settings& variables);
-// The unit that runs the `current` release, with the user, the directory and the environment file of `release`.
+// The unit that runs the `current` release, with the user and the directory of `release`.
 // With `needs_owner_file`, the server does not use a data directory that lacks the cluster's owner file.
 std::string unit_text(const ClusterSpec& spec, const HostSpec& host, const Release& release,
                       bool needs_owner_file = true);
@@ -44,6 +40,6 @@ std::string content_id(const std::vector<std::string>& values);
 Release sealed(Release release);
 
 // The files of `kz deploy render`, by relative path: HOST/ followed by the file's path on that host.
-Fallible<std::map<std::string, std::string>> rendered_files(const ClusterSpec& spec);
+std::map<std::string, std::string> rendered_files(const ClusterSpec& spec);
 
 }  // namespace kz::deploy

@@ -149,11 +149,6 @@ void add_secure_finding(cmd::Findings& findings, cmd::Finding finding) {
 }
 
 void check_secure_server(const HostSpec& host, Role role, cmd::Findings& findings) {
-  if (apache_install(host, role) != nullptr) {
-    return add_secure_finding(findings, {cmd::Level::kProblem, host.name,
-                                         "secure = true cannot be used with servers that were adopted from Apache",
-                                         "remove it; they keep the security settings of their own files"});
-  }
   const Settings& settings = spec_settings(host, role);
   for (const auto& [key, value] : settings) {
     if (!is_secure_key(role, key) || is_listener_list_key(key)) continue;  // see check_extra_listeners()

@@ -166,10 +166,9 @@ cmd::Findings check_spec(const ClusterSpec& spec) {
   check_rack_coverage(spec, out);
   // The servers would only repeat these problems in other words.
   if (std::ranges::find(out, cmd::Level::kProblem, &cmd::Finding::level) != out.end()) return out;
-  // The configuration of an adopted server is on its host.
   for (const HostSpec& host : spec.hosts) {
-    if (host.zookeeper && !host.zookeeper->apache) check_zookeeper_config(spec, host, out);
-    if (host.broker && !host.broker->apache) check_broker_config(spec, host, out);
+    if (host.zookeeper) check_zookeeper_config(spec, host, out);
+    if (host.broker) check_broker_config(spec, host, out);
   }
   // Most settings apply to all hosts.
   return merge_findings(std::move(out));

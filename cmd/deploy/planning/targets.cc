@@ -3,7 +3,6 @@
 #include <set>
 #include <utility>
 
-#include "cmd/deploy/planning/apache_release.h"
 #include "cmd/deploy/planning/identity.h"
 #include "cmd/deploy/planning/plan.h"
 #include "cmd/deploy/planning/render.h"
@@ -37,40 +36,32 @@ int64_t revision_for(const std::string& targets_id, const ClusterFacts& facts) {
   return latest + 1;
 }
 
-Fallible<Release> wanted_release(const ClusterSpec& spec, const HostSpec& host, Role role, const ClusterFacts& facts,
-                                 Implementation implementation) {
+Fallible<Release> wanted_release(const ClusterSpec& spec, const HostSpec& host, Role role, const ClusterFacts& facts) {
   const auto host_facts = facts.hosts.find(host.name);
   const auto binary = facts.binaries.find(host.name);
   if (binary == facts.binaries.end()) {
     return failure("there is no kz binary for host " + host.name + " (" + host_facts->second.processor + ")",
                    "set `kz` in cluster.toml to the path of one");
   }
-  Release release = render_release(spec, host, role, binary->second, uses_systemd(host, host_facts->second));
-  if (is_adopted(spec)) return release_in_adopted_cluster(spec, facts, host, std::move(release), implementation);
-  return sealed(std::move(release));
+  return sealed(render_release(spec, host, role, binary->second, uses_systemd(host, host_facts->second)));
 }
 
 }  // namespace
 
-Fallible<Targets> wanted_releases(const ClusterSpec& spec, const ClusterFacts& facts, Implementation implementation) {
+Fallible<Targets> wanted_releases(const ClusterSpec& spec, const ClusterFacts& facts) {
   Targets targets;
   for (const Role role : kRoles) {
     for (const HostSpec* host : hosts_with(spec, role)) {
       if (!facts.hosts.contains(host->name)) continue;
-      KZ_TRY(Release release, wanted_release(spec, *host, role, facts, implementation));
+      KZ_TRY(Release release, wanted_release(spec, *host, role, facts));
       targets.emplace(ServerName{host->name, role}, std::move(release));
     }
   }
-  std::vector<std::string> ids;
-  if (is_adopted(spec)) {
-    for (const auto& [server, release] : targets) ids.insert(ids.end(), {server.host, release.id});
-  } else {
-    // This is the same when a host that was down catches up, so that one rollback undoes the change everywhere.
-    std::set<std::string> inputs{spec_fingerprint(spec)};
-    for (const auto& [server, release] : targets) inputs.insert(release.binary_sha256);
-    ids.assign(inputs.begin(), inputs.end());
-  }
-  const std::string targets_id = content_id(ids);
+
+  // This is the same when a host that was down catches up, so that one rollback undoes the change everywhere.
+  std::set<std::string> inputs{spec_fingerprint(spec)};
+  for (const auto& [server, release] : targets) inputs.insert(release.binary_sha256);
+  const std::string targets_id = content_id({inputs.begin(), inputs.end()});
   const int64_t revision = revision_for(targets_id, facts);
   for (auto& [server, release] : targets) {
     const std::optional<Release>& current = facts.hosts.at(server.host).server(server.role).current;

@@ -35,12 +35,11 @@ bool is_temporary(std::string_view path) { return is_within(path, "/tmp") || is_
 
 HostPort zookeeper_endpoint(const ClusterSpec& spec, const HostSpec& host, const Settings& broker) {
   const ZooKeeperSpec& server = *host.zookeeper;
-  const bool tls = equals_ignore_case(trim(setting_value(broker, "zookeeper.ssl.client.enable").value_or("")), "true");
-  const std::string tls_port(trim(setting_value(server.settings, "secureClientPort").value_or("")));
-  const auto secure = parse_host_port("host:" + tls_port);
+  const bool tls = equals_ignore_case(setting_or(broker, "zookeeper.ssl.client.enable"), "true");
+  const auto secure = parse_host_port("host:" + setting_or(server.settings, "secureClientPort"));
 
   // A certificate is valid only for the address of the host.
-  const std::string bound(trim(setting_value(server.settings, "clientPortAddress").value_or("")));
+  const std::string bound = setting_or(server.settings, "clientPortAddress");
   return {tls || spec.secure || is_wildcard_address(bound) ? host.address : bound,
           tls && secure ? secure->port : server.client_port};
 }
@@ -113,14 +112,13 @@ const Settings& spec_settings(const HostSpec& host, Role role) {
   return role == Role::kBroker ? host.broker->settings : host.zookeeper->settings;
 }
 
-const ApacheInstall* apache_install(const HostSpec& host, Role role) {
-  const std::optional<ApacheInstall>& install = role == Role::kBroker ? host.broker->apache : host.zookeeper->apache;
-  return install ? &*install : nullptr;
-}
-
 std::optional<std::string> setting_value(const Settings& settings, const std::string& key) {
   const auto entry = settings.find(key);
   return entry == settings.end() ? std::nullopt : std::optional(entry->second);
+}
+
+std::string setting_or(const Settings& settings, const std::string& key) {
+  return std::string(trim(setting_value(settings, key).value_or("")));
 }
 
 std::string server_label(const std::string& host, Role role) { return host + " " + role_name(role); }

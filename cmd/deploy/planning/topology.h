@@ -30,6 +30,8 @@ bool is_within(std::string_view path, std::string_view directory);
 bool is_temporary(std::string_view path);
 
 std::optional<std::string> setting_value(const Settings& settings, const std::string& key);
+// Returns the trimmed value, or "" if the key is missing.
+std::string setting_or(const Settings& settings, const std::string& key);
 // Names a server in plans and findings, such as "node1 broker".
 std::string server_label(const std::string& host, Role role);
 
@@ -67,7 +69,5 @@ std::vector<ServerPort> server_ports(const ClusterSpec& spec, const HostSpec& ho
 std::vector<std::string> data_dirs(const HostSpec& host, Role role);
 // The keys that cluster.toml sets for the server.
 const Settings& spec_settings(const HostSpec& host, Role role);
-// Returns null unless the server was adopted from Apache.
-const ApacheInstall* apache_install(const HostSpec& host, Role role);
 
 }  // namespace kz::deploy

@@ -17,9 +17,7 @@ import pytest
 
 import kzlib
 from kzlib.deploy.deploy_agent import FAKE_SERVER, Agent, AgentHost, sha256
-from kzlib.kafka import kafkawire
 from kzlib.kafka.cluster import Cluster
-from kzlib.scenarios import consumer_protocol
 from kzlib.security import certs, kerberos
 from kzlib.zookeeper import zklib
 
@@ -334,15 +332,9 @@ def test_reused_pid_is_not_signaled(host):
 def test_server_does_not_inherit_the_operators_variables(host):
     host.agent.close()
     host.connect(env={"KAFKA_BROKER_ID": "9"})
-    host.agent.call(
-        "stage",
-        release={
-            **host.release("b", 'echo "id=$KAFKA_BROKER_ID opts=$KAFKA_OPTS"'),
-            "environment": {"KAFKA_OPTS": "-Dx"},
-        },
-    )
+    host.stage("b", 'echo "id=$KAFKA_BROKER_ID"')
     host.step("kRestart", "b")
-    assert host.agent.call("log", role="kBroker", line_count=2, cursor="")["text"].startswith("id= opts=-Dx\n")
+    assert host.agent.call("log", role="kBroker", line_count=2, cursor="")["text"].startswith("id=\n")
 
 
 def test_daemon_keeps_its_files_from_other_users(host):
@@ -379,17 +371,14 @@ def test_log_cursor_continues_across_a_restart(host):
     ],
     ids=["key store", "token"],
 )
-def test_credentials_of_an_adopted_broker_are_read_as_its_user(bare, protocol, settings):
+def test_credentials_of_a_broker_with_its_own_listeners_are_read_as_its_user(bare, protocol, settings):
     with tempfile.TemporaryDirectory() as name:  # other users cannot enter tmp_path
-        config, secret = pathlib.Path(name, "server.properties"), pathlib.Path(name, "secret")
-        config.write_text(
-            f"listeners={protocol}://127.0.0.1:{bare.port + 3}\nsecurity.inter.broker.protocol={protocol}\n"
-            f"{settings}{secret}\n"
-        )
+        secret = pathlib.Path(name, "secret")
+        config = f"listeners={protocol}://127.0.0.1:{bare.port + 3}\nsecurity.inter.broker.protocol={protocol}\n"
         secret.write_text(pathlib.Path(certs.Authority(bare.dir).issue("root", names=certs.HERE)).read_text())
-        for path, mode in (name, 0o755), (config, 0o644), (secret, 0o600):
+        for path, mode in (name, 0o755), (secret, 0o600):
             os.chmod(path, mode)
-        bare.adopt_broker(config, user="nobody")
+        bare.install_broker(f"{config}{settings}{secret}", "nobody")
         agent = bare.connect(lock=False)
         assert str(secret) in agent.fails("query-kafka", overrides=False)["message"]
         secret.chmod(0o644)
@@ -400,22 +389,8 @@ def test_credentials_of_an_adopted_broker_are_read_as_its_user(bare, protocol, s
             assert str(secret) in agent.fails("query-kafka", overrides=False)["message"]
 
 
-@pytest.mark.parametrize("kind", ["pipe", "huge"])
-def test_a_servers_jaas_file_cannot_stall_the_agent(bare, tmp_path, kind):
-    home, jaas = tmp_path / "home", tmp_path / "jaas"
-    for name in "bin/kafka-server-start.sh", "libs/kafka_2.13-3.4.0.jar":
-        (home / name).parent.mkdir(parents=True)
-        (home / name).touch(0o755)
-    os.mkfifo(jaas) if kind == "pipe" else kzlib.run("truncate", "-s", "1T", jaas, check=0)
-    (home / "server.properties").write_text("broker.id=1\n")
-    bare.adopt_broker(home / "server.properties")
-    options = {"KAFKA_OPTS": f"-Djava.security.auth.login.config={jaas}"}
-    bare.spec["broker"]["apache"].update(home=str(home), directory=str(home), environment=options)
-    assert "3.4.0" in str(bare.connect().call("facts", resolve_names=False))
-
-
 @pytest.mark.root
-def test_kerberos_runs_only_as_the_user_of_an_adopted_broker(kz, bare, tmp_path_factory):
+def test_kerberos_runs_only_as_the_user_of_the_broker(kz, bare, tmp_path_factory):
     """That user chooses the keytab and krb5.conf, which can include any file and load plugins."""
     directory = tmp_path_factory.mktemp("servers")
     with contextlib.ExitStack() as stack:
@@ -429,25 +404,16 @@ def test_kerberos_runs_only_as_the_user_of_an_adopted_broker(kz, bare, tmp_path_
         stack.callback(cluster.close)
         port = bare.spec["broker"]["port"] = cluster.brokers[0].port
         login = f'{kerberos.MODULE} required useKeyTab=true keyTab="keys" principal="kafka/localhost";'
-        for name, text in {
-            "bin/kafka-server-start.sh": "",
-            "libs/kafka_2.13-3.4.0.jar": "",
-            "krb5.conf": f"include {home}/included\n",
-            "server.properties": f"{kerberos.broker_settings(port)}"
-            f"listener.name.sasl_plaintext.gssapi.sasl.jaas.config={login}\n",
-        }.items():
-            (home / name).parent.mkdir(exist_ok=True)
-            (home / name).write_text(text)
+        (home / "etc").mkdir()
+        (home / "etc/krb5.conf").write_text(f"include {home}/included\n")
         shutil.copy(realm.conf, home / "included")
         shutil.copy(realm.keytab("kafka/localhost"), home / "keys")
         kzlib.run("chmod", "-R", "755", home, check=0)
-        bare.adopt_broker(home / "server.properties", user="nobody")
+        config = f"{kerberos.broker_settings(port)}listener.name.sasl_plaintext.gssapi.sasl.jaas.config={login}"
+        bare.install_broker(config, "nobody", home)
 
-        def connect(environment):
-            bare.spec["broker"]["apache"].update(home=str(home), directory=str(home), environment=environment)
-            return bare.connect(env={"JAVA_TOOL_OPTIONS": ""})
-
-        agent = connect({"KAFKA_OPTS": f"-Djava.security.krb5.conf={home}/krb5.conf"})
+        script = f'mount -t overlay -o lowerdir={home}/etc:/etc etc /etc && exec "$@"'
+        agent = bare.connect(False, {"JAVA_TOOL_OPTIONS": ""}, ["unshare", "--mount", "sh", "-c", script, "sh"])
         for name, error in ("included", "cannot read krb5.conf"), ("keys", "keytab FILE:keys: Permission denied"):
             (home / name).chmod(0o600)
             assert error in agent.fails("query-kafka", overrides=False)["message"]
@@ -455,46 +421,12 @@ def test_kerberos_runs_only_as_the_user_of_an_adopted_broker(kz, bare, tmp_path_
         with realm.hung():
             assert "reaches the KDC" in agent.fails("query-kafka", overrides=False)["remedy"]
         assert agent.call("query-kafka", overrides=False)["brokers"]
-        assert "KRB5_CONFIG" not in str(agent.call("run", command="env"))
         pid, *users = kzlib.run("ps", "--ppid", agent.process.pid, "-o", "pid=,ruser=,euser=,suser=").stdout.split()
         assert users == ["nobody"] * 3
 
         os.kill(int(pid), signal.SIGKILL)
         kzlib.wait_for("a new login", lambda: "body" in agent.send("query-kafka", overrides=False))
         assert agent.close() == 0
-        assert connect({"KRB5_CONFIG": "krb5.conf"}).call("query-kafka", overrides=False)["brokers"]
-
-
-def test_groups_that_apache_cannot_serve_are_listed(bare, own_dev):
-    own_dev.create_topic("t")
-    own_dev.tool(
-        "consumer-groups", "--reset-offsets", "--group", "classic", "--topic", "t", "--to-earliest", "--execute",
-        check=0,
-    )  # fmt: skip
-    connection = kafkawire.Connection(own_dev.port)
-    for number in range(12):
-        consumer_protocol.join(connection, f"g{number:02}", "a", "t")
-    consumer_protocol.heartbeat(connection, "g00", "a", -1)
-    connection.close()
-    bare.spec["broker"]["port"] = own_dev.port
-    assert bare.connect(lock=False).call("list-consumer-protocol-groups") == {
-        "active": {"count": 11, "first": [f"g{number:02}" for number in range(1, 11)]},
-        "empty": {"count": 1, "first": ["g00"]},
-    }
-
-
-def test_groups_that_are_hidden_by_acls_are_not_taken_for_absent(kz, bare, tmp_path_factory):
-    dev = kzlib.Dev(kz, tmp_path_factory.mktemp("dev"), properties=consumer_protocol.OPEN_AUTHORIZER)
-    try:
-        bare.spec["broker"]["port"] = dev.start().port
-        dev.tool("acls", "--add", "--group", "*", "--allow-principal", "User:other", "--operation", "All", check=0)
-        agent = bare.connect(lock=False)
-        assert (
-            "may not describe groups"
-            in kzlib.wait_for("the ACL", lambda: agent.fails("list-consumer-protocol-groups"))["message"]
-        )
-    finally:
-        dev.stop()
 
 
 @pytest.mark.slow
@@ -555,6 +487,19 @@ def test_listen_connect_and_busy_ports(bare):
         assert [(port["port"], port["pid"]) for port in ports if port["busy"]] == [(bare.port, os.getpid())]
         agent.call("listen", ports=[])
         assert connection_errors() == ["", "connection refused", "connection refused"]
+
+
+def test_a_host_that_was_adopted_is_rejected(bare):
+    (bare.broker / "releases/apache").mkdir(parents=True)
+    agent = Agent(bare.kz)
+    bare.agents.append(agent)
+    assert "docs/migration.md" in agent.fails("open", cluster=bare.cluster(), host="node1")["remedy"]
+
+
+def test_a_release_is_stored_as_the_last_version_of_kz_reads_it(host):
+    """After a rollback, 0.4.0 operates the cluster again."""
+    stored = json.loads((host.broker / "current/release.json").read_text())
+    assert stored == {**host.facts()["current"], "apache": None, "environment": {}}
 
 
 def test_run_has_kz_on_a_bare_host(bare):

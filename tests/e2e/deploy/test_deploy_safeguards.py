@@ -58,6 +58,15 @@ def output(result):
     return result.stdout + result.stderr
 
 
+@pytest.mark.parametrize(
+    "command", ["adopt -b kafka1:9092", "migrate --check", "migrate --yes", "rollback --apache", "status", "destroy -y"]
+)
+def test_what_remains_of_a_migration_points_to_the_guide(kz, tmp_path, command):
+    (tmp_path / "cluster.toml").write_text('name = "a"\n[hosts.a]\nbroker-id = 1\napache-broker.config = "/a"\n')
+    result = kzlib.run(kz, "deploy", *command.split(), cwd=tmp_path)
+    assert result.returncode != 0 and "has been removed" in result.stderr and "docs/migration.md" in result.stderr
+
+
 @pytest.mark.parametrize("other_id", ['deploy-id = "other"', ""])
 def test_no_command_touches_the_host_of_another_cluster(single, other_id):
     pids, files = single.pids(), single.installed_files()

@@ -95,7 +95,6 @@ class AgentHost:
                 "election_port": self.port + 2,
                 "data_dir": str(directory / "zookeeper"),
                 "settings": {},
-                "apache": None,
             },
             "broker": {
                 "id": 1,
@@ -104,7 +103,6 @@ class AgentHost:
                 "rack": "",
                 "log_dirs": [str(directory / "kafka")],
                 "settings": {},
-                "apache": None,
             },
         }
         self.agents = []
@@ -123,16 +121,13 @@ class AgentHost:
             "ca_fingerprints": [],
         }
 
-    def adopt_broker(self, config, user="", unit=""):
-        self.spec["broker"]["apache"] = {
-            "config": str(config),
-            "home": "",
-            "unit": unit,
-            "user": user,
-            "directory": "/",
-            "environment": {},
-            "overrides": {},
-        }
+    def install_broker(self, config, user, directory="/"):
+        """Selects a release with this server.properties, which names the inter-broker listener, without starting it."""
+        self.spec["broker"]["settings"]["security.inter.broker.protocol"] = "any"
+        self.connect().call("prepare", members=["node1"], roles=["kBroker"])
+        self.upload(FAKE_SERVER)
+        self.agent.call("stage", release={**self.release("a", config), "user": user, "directory": str(directory)})
+        self.step("kSelect", "a")
 
     def connect(self, lock=True, env=None, launcher=()):
         agent = Agent(self.kz, env, launcher)
@@ -152,11 +147,9 @@ class AgentHost:
             "role": role,
             "revision": revision,
             "targets_id": "",
-            "apache": None,
             "binary_sha256": sha256(binary),
             "version": "1",
             "files": {"server.properties" if role == "kBroker" else "zoo.cfg": f"{config}\n"},
-            "environment": {},
             "user": "",
             "directory": str(self.dir),
             "unit": "",

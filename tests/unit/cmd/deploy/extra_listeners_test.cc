@@ -57,7 +57,6 @@ TEST_CASE("an extra listener cannot redefine those of kz deploy") {
       {"kafka.listeners = 'SSL://:2181'", "is also the"},
       {"kafka.advertised.listeners = 'PLAINTEXT://x:1'", "has PLAINTEXT, which is not in listeners"},
       {"kafka.listener.security.protocol.map = 'CLIENT:PLAINTEXT'", "has CLIENT, which is not in listeners"},
-      {"kafka.listeners = 'SSL://:1'\napache-broker.config = '/a'", "those of Apache's files"},
   };
   for (const auto& each : cases) {
     CHECK_CONTAINS_TEXT(finding_lines(check_spec(parsed_spec(three_hosts("", each.first)))), each.second);

@@ -47,8 +47,7 @@ class FakeCluster::FakeAgent final : public Agent {
     return dispatch<LockHost, GatherFacts, Listen, Connect, PrepareHost, StageRelease, BeginStep, AwaitStep, ReadLog,
                     Uninstall, QueryZooKeeper, QueryKafka, CheckBrokerStop, RecordIsr, CheckBrokerRecovery,
                     SetOverrides, ReadStoredOverrides, RunCanary, PlanDrain, BeginDrain, AwaitDrain, ReadRestartMark,
-                    WriteRestartMark, ListConsumerProtocolGroups, WriteRecord, RetireBroker, CheckSandbox, ClaimData>(
-        name, body);
+                    WriteRestartMark, WriteRecord, RetireBroker, CheckSandbox, ClaimData>(name, body);
   }
 
   Fallible<Done> install_binary(const std::string&, const std::string&) override {
@@ -252,11 +251,6 @@ class FakeCluster::FakeAgent final : public Agent {
       if (value) broker(request.broker).overrides[key] = *value;
     }
     return change("override " + cluster_.host_of(request.broker));
-  }
-
-  Fallible<ConsumerProtocolGroups> handle(const ListConsumerProtocolGroups&) {
-    KZ_RETURN_IF_ERROR(require_kafka());
-    return cluster_.consumer_protocol_groups;
   }
 
   Fallible<Done> handle(const RunCanary& request) {

@@ -88,8 +88,7 @@ class FakeCluster : public Frontend {
   int64_t recovery_ms = 2000;     // from the start of a broker until it is in all ISRs
   int64_t outage_partitions = 0;  // on each broker
   int leaderless_checks = 0;      // so many recovery checks succeed, because no partition has a leader yet
-  ConsumerProtocolGroups consumer_protocol_groups;
-  std::string deploy_id;  // in cluster.toml
+  std::string deploy_id;          // in cluster.toml
   // The agents report and check the data directories. A server that starts on the wrong one is a violation.
   bool has_disks = false;
   std::set<int32_t> retired_brokers;

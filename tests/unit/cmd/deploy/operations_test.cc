@@ -289,55 +289,6 @@ TEST_CASE("an outage by design is listed before the first restart, and must be a
   CHECK(cluster.questions.empty());
 }
 
-TEST_CASE("Apache's brokers do not come back while groups use the consumer protocol") {
-  Installed cluster;
-  const auto deployment = cluster.connect(cluster.spec);
-  ClusterFacts facts = gather_facts(*deployment).value();
-  Plan plan{.changes = {{.server = {"h1", Role::kBroker}, .target = {.apache = ApacheInstall{}}}}};
-  const auto passes = [&](bool accept_outage) {
-    cluster.output.clear();
-    return check_outages(*deployment, facts, plan, {.accept_outage = accept_outage}).has_value();
-  };
-  CHECK(passes(false));
-  CHECK(!cluster.output.contains("group.protocol"));
-
-  cluster.consumer_protocol_groups.empty = {1, {"nightly"}};
-  CHECK(passes(false));
-  CHECK(cluster.output.contains("the last members of 1 group (nightly)"));
-
-  cluster.consumer_protocol_groups.active = {3, {"billing", "search"}};
-  CHECK(!passes(false));
-  CHECK(cluster.output.contains("3 groups (billing, search, ...) would fail"));
-  CHECK(passes(true));
-  CHECK(cluster.output.contains("would fail"));
-
-  SUBCASE("a failed listing does not prevent the rollback") {
-    cluster.kafka_responds = false;
-    CHECK(passes(false));
-    CHECK(cluster.output.contains("could not check for groups"));
-  }
-  SUBCASE("a rollback of stopped brokers warns that it cannot check") {
-    REQUIRE(facts.kafka);
-    facts.kafka.reset();
-    for (auto& entry : facts.hosts) entry.second.broker.started.reset();
-    cluster.kafka_responds = false;
-    CHECK(passes(false));
-    CHECK(cluster.output.contains("could not check for groups"));
-
-    for (auto& entry : facts.hosts) entry.second.broker.current.reset();  // as before a migration
-    CHECK(passes(false));
-    CHECK(cluster.output == "");
-  }
-  SUBCASE("a rollback to another release of kz is not affected") {
-    plan.changes[0].target.apache.reset();
-    CHECK(passes(false));
-  }
-  SUBCASE("neither is a restart of Apache's broker") {
-    facts.hosts.at("h1").broker.started->apache = ApacheInstall{};
-    CHECK(passes(false));
-  }
-}
-
 TEST_CASE("a follower has caught up at the leader's zxid, or at any zxid before the first write of an epoch") {
   CHECK(has_caught_up({"follower", 0x200000005}, 0x200000005));
   CHECK(!has_caught_up({"follower", 0x200000004}, 0x200000005));
@@ -399,34 +350,6 @@ TEST_CASE("a server that fails is put back, its log is shown, and no other is to
 
 TEST_CASE("the log of a failed server cannot control the operator's terminal") {
   CHECK(with_server_output({}, "broker 1", "a\x1b[2Jb\n").message.ends_with("| a\\u001b[2Jb"));
-}
-
-TEST_CASE("a failure of the extra check puts the server back, and restarts_max ends a run early") {
-  Installed cluster;
-  cluster.set(Role::kBroker, kStaticKey, "1");
-  const auto run_with = [&](const RunOptions& options) {
-    const auto deployment = cluster.connect(cluster.spec);
-    const ClusterFacts facts = begin_change(*deployment, "me").value();
-    return run_plan(*deployment, facts, wanted_plan(cluster.spec, facts, false).value(), options);
-  };
-  CHECK(!run_with({.check_server = [](const ServerChange&) -> Fallible<void> { return failure("bad"); }}));
-  CHECK(cluster.take_events("restart").size() == 2);
-  CHECK(run_with({.restarts_max = 1}).value().remaining == 2);
-  CHECK(cluster.take_events("restart").size() == 1);
-}
-
-TEST_CASE("a broker that replaces a stopped one of Apache gets the extra check, and is put back") {
-  Installed cluster;
-  FakeServer& broker = cluster.server("h3", Role::kBroker);
-  Plan plan;
-  plan.changes.push_back({.server = {"h3", Role::kBroker}, .kind = ChangeKind::kStart, .target = *broker.started});
-  broker = {};
-  cluster.spec.hosts[2].broker->apache.emplace();
-  const auto deployment = cluster.connect(cluster.spec);
-  const ClusterFacts facts = begin_change(*deployment, "me").value();
-  cluster.run.check_server = [](const ServerChange&) -> Fallible<void> { return failure("bad"); };
-  CHECK(cluster.text_of(run_plan(*deployment, facts, plan, cluster.run)).contains("was put back"));
-  CHECK(cluster.events().ends_with("start h3 broker, stop h3 broker, select h3 broker"));
 }
 
 TEST_CASE("nothing restarts after a full disk, a declined question, a held lock or an unreachable host") {
@@ -748,57 +671,17 @@ TEST_CASE("destroy asks for the name, and deletes data only on request") {
   CHECK(cluster.take_events("delete").size() == 6);
 }
 
-TEST_CASE("destroy names the data that stays because the file does not list it") {
-  Installed cluster;
-  cluster.spec.hosts[0].zookeeper->apache = ApacheInstall{};
-  FakeServer& server = cluster.server("h1", Role::kZooKeeper);
-  server.staged.at(server.current).files.at("zoo.cfg") += "dataLogDir=/data/txn\n";
-  CHECK(cluster.destroy(true) == "");
-  CHECK(cluster.output.contains("DELETE /data/zookeeper\n  keep /data/txn, which is not in the file\n"));
-}
-
-TEST_CASE("destroy rejects a server of Apache") {
-  Installed cluster;
-  cluster.spec.hosts[0].broker->apache = ApacheInstall{};
-  FakeServer& broker = cluster.server("h1", Role::kBroker);
-  bool data = false;
-  SUBCASE("that is stopped while others run") { broker = {}; }
-  SUBCASE("whose data it would delete") {
-    REQUIRE(cluster.stop() == "");
-    cluster.take_events();
-    broker = {};
-    data = cluster.hosts["h1"].reports_broker_data = true;
-  }
-  SUBCASE("in a stopped cluster that was never migrated") {
-    for (auto& entry : cluster.hosts) entry.second = {};
-  }
-  SUBCASE("that a rollback has brought back") {
-    REQUIRE(cluster.stop() == "");
-    cluster.take_events();
-    broker.staged.at(broker.current).apache = ApacheInstall{};
-  }
-  CHECK(cluster.destroy(data).contains("is Apache's server"));
-  CHECK(cluster.events() == "");
-}
-
-TEST_CASE("destroy finishes after a kill at any request, also in a cluster that was migrated") {
-  for (const bool migrated : {false, true}) {
-    for (const bool data : {false, true}) {
-      CAPTURE(migrated);
-      CAPTURE(data);
-      const auto prepare = [migrated](Installed& cluster) {
-        if (!migrated) return;
-        for (HostSpec& host : cluster.spec.hosts) host.broker->apache = host.zookeeper->apache = ApacheInstall{};
-      };
-      for_each_kill_point(
-          3, 3, prepare, [data](Installed& cluster) { return cluster.destroy(data); },
-          [data](Installed& cluster) {
-            REQUIRE(cluster.take_events(data ? "uninstall" : "delete").empty());
-            for (const auto& host : cluster.hosts) {
-              for (const auto& server : host.second.servers) REQUIRE(server.second.staged.empty());
-            }
-          });
-    }
+TEST_CASE("destroy finishes after a kill at any request") {
+  for (const bool data : {false, true}) {
+    CAPTURE(data);
+    for_each_kill_point(
+        3, 3, [](Installed&) {}, [data](Installed& cluster) { return cluster.destroy(data); },
+        [data](Installed& cluster) {
+          REQUIRE(cluster.take_events(data ? "uninstall" : "delete").empty());
+          for (const auto& host : cluster.hosts) {
+            for (const auto& server : host.second.servers) REQUIRE(server.second.staged.empty());
+          }
+        });
   }
 }
 

@@ -85,7 +85,6 @@ TEST_CASE("a unit can reach its directories, and quotes its values") {
   const std::string unit = unit_text(spec, spec.hosts[2], release);
   CHECK_CONTAINS_TEXT(unit,
                       "\nReadWritePaths=\"-/home/ana/my data\" -/tmp/more\nProtectHome=read-only\nPrivateTmp=no\n");
-  CHECK(environment_file_text({{"OPTS", "-Da=\"5%\"\nB=$c\\"}}).ends_with("\nOPTS=\"-Da=\\\"5%\\\"\nB=\\$c\\\\\"\n"));
 }
 
 TEST_CASE("a unit needs the owner file, and a broker with several disks does not need their mounts") {
@@ -95,12 +94,12 @@ TEST_CASE("a unit needs the owner file, and a broker with several disks does not
   CHECK_CONTAINS_TEXT(unit, "\nEnvironment=KZ_LOG_DIR_OWNER_FILE=kz-deploy-prod.id\n");
   CHECK_CONTAINS_TEXT(unit, "\nAfter=mnt-b.mount mnt-disk\\x2d1-kafka.mount mnt-disk\\x2d1.mount mnt.mount\n");
   CHECK(!unit.contains("RequiresMountsFor"));
-  const auto files = rendered_files(parsed_spec(text)).value();
+  const auto files = rendered_files(parsed_spec(text));
   for (const auto& [path, content] : files) CHECK(!content.contains("kz-deploy-prod.id"));
 }
 
 TEST_CASE("render puts each file at its path on the host") {
-  const auto files = rendered_files(parsed_spec(three_hosts("", "service = 'none'"))).value();
+  const auto files = rendered_files(parsed_spec(three_hosts("", "service = 'none'")));
   CHECK(files.size() == 13);
   CHECK(files.at("b/var/lib/zookeeper/myid") == "2\n");
   CHECK_CONTAINS_TEXT(files.at("a/opt/kz/prod/broker/current/server.properties"), "\nbroker.id=1\n");

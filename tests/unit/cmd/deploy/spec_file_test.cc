@@ -20,7 +20,7 @@ std::string full_spec_text() { return file_content(KZ_SOURCE_DIR "/tests/fuzz/co
 TEST_CASE("a host overrides [defaults], which overrides the built-in defaults") {
   const ClusterSpec spec = parsed_spec(full_spec_text());
   REQUIRE(spec.hosts.size() == 3);
-  const HostSpec &first = spec.hosts[0], &second = spec.hosts[1], &third = spec.hosts[2];
+  const HostSpec &first = spec.hosts[0], &second = spec.hosts[1];
   CHECK(first.name == "zulu");  // the order of the file
   CHECK(first.address == "zulu");
   CHECK(first.ssh.destination == "ops@zulu");
@@ -40,8 +40,6 @@ TEST_CASE("a host overrides [defaults], which overrides the built-in defaults") 
   CHECK(second.broker->log_dirs == std::vector<std::string>{"/fast"});
   CHECK(second.broker->settings.at("num.io.threads") == "16");
   CHECK(!second.zookeeper);
-  CHECK(third.broker->apache->environment.at("KAFKA_HEAP_OPTS") == "-Xmx1G -Dx=\"y\"");
-  CHECK(third.broker->apache->overrides.at("broker.id") == "3");
   CHECK(spec.binaries == Settings{{"aarch64", "/home/ana/kz-arm"}, {"x86_64", "/work/demo/bin/kz"}});
 }
 
@@ -105,7 +103,7 @@ TEST_CASE("each mistake in cluster.toml is one error with its line") {
       {"", "address = '0.0.0.0'", ":12: address must be an address that other hosts can connect to"},
       {"", "service = 'sysv'", ":12: service must be \"auto\", \"systemd\" or \"none\""},
       {"", "local = true\nlog-dirs = '.'", ":13: log-dirs must be a directory that only this cluster uses"},
-      {"", "apache-broker.home = '/opt/kafka'", ":12: apache-broker needs config"},
+      {"", "apache-broker.config = '/a'", ":9: the host was adopted from Apache"},
       {"", "[hosts.d]", ":12: [hosts.d] needs a broker-id, a zookeeper-id or both"},
       {"", "[hosts.d]\nzookeeper-id = 4\nrack = 'x'", ":14: rack has no effect, because [hosts.d] has no broker-id"},
       {"", "[hosts.d.example]\nbroker-id = 4", "a host name with dots needs quotes"},
@@ -171,8 +169,8 @@ TEST_CASE("removing a host or a role keeps the rest of the file") {
   const std::string tail = "\n# third\n[hosts.c] # keep\nbroker-id = 3\n";
   const std::string text = head +
                            "\n# second\n[hosts.b]\nzookeeper-id = 2\nbroker-id = 2\n# disks\nlog-dirs = [\n  '/a',\n]\n"
-                           "kafka.num.io.threads = 2\n" +
-                           tail + "\n[hosts.b.apache-broker]\nconfig = '/x'\n";
+                           "rack = 'r'\n" +
+                           tail + "\n[hosts.b.kafka.log]\nroll.hours = 1\n";
   CHECK(without_host(text, "b").value() == head + tail);
   CHECK(without_host(text, "b", Role::kBroker).value() == head + "\n# second\n[hosts.b]\nzookeeper-id = 2\n" + tail);
   CHECK(without_host(head + tail, "c", Role::kBroker).value() == head);

@@ -1,4 +1,5 @@
-// How the agent connects to an adopted cluster: on the inter-broker listener, with the credentials of its own broker.
+// How the agent connects to brokers whose listeners the operator defines: on the inter-broker listener, with the
+// credentials of its own broker.
 #pragma once
 #include "cmd/deploy/agent/handlers.h"
 #include "cmd/deploy/system/account.h"

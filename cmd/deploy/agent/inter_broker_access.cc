@@ -1,4 +1,4 @@
-#include "cmd/deploy/agent/apache_access.h"
+#include "cmd/deploy/agent/inter_broker_access.h"
 
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -6,21 +6,19 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <filesystem>
 #include <string>
 #include <utility>
 
-#include "cmd/deploy/agent/apache_process.h"
-#include "cmd/deploy/agent/apache_service.h"
 #include "cmd/deploy/agent/kerberos_helper.h"
 #include "cmd/deploy/agent/release_store.h"
-#include "cmd/deploy/planning/apache_command.h"
-#include "cmd/deploy/planning/apache_config.h"
+#include "cmd/deploy/planning/extra_listeners.h"
 #include "cmd/deploy/planning/render.h"
+#include "cmd/deploy/planning/topology.h"
 #include "cmd/deploy/system/account.h"
 #include "cmd/deploy/system/files.h"
 #include "cmd/environment/config_providers.h"
 #include "cmd/environment/issuer_keys.h"
-#include "cmd/environment/zk_login.h"
 #include "cmd/kafka/common/client_keys.h"
 #include "core/base/result.h"
 #include "core/base/untrusted_files.h"
@@ -67,15 +65,13 @@ Fallible<std::string> open_token_file(const std::string& path) {
   return fmt::format("file:/proc/self/fd/{}", shared.get());
 }
 
-// The settings, environment and working directory are those of a broker. Errors are messages without secrets.
-Fallible<Settings> secured_properties(Settings settings, const Variables& variables, const std::string& directory,
+// The settings and the working directory are those of a broker. Errors are messages without secrets.
+Fallible<Settings> secured_properties(Settings settings, const std::filesystem::path& directory,
                                       const kafka::Endpoint& endpoint) {
   KZ_RETURN_IF_ERROR(cmd::resolve_variables(settings));
   if (const auto parsed = config::KafkaConfig::from(settings); !parsed) return failure(parsed.error().to_string());
-  KZ_TRY(zk::SystemProperties system, server_system_properties(variables, directory));
-  KZ_TRY(const zk::JaasFile jaas, cmd::load_jaas_file(system));
   const config::BrokerConfigs configs(std::move(settings));
-  KZ_TRY(const broker::PeerLogin login, broker::peer_login(configs, jaas, endpoint.listener));
+  KZ_TRY(const broker::PeerLogin login, broker::peer_login(configs, {}, endpoint.listener));
 
   Settings properties{{"security.protocol", endpoint.security_protocol}};
   if (!login.mechanism.empty()) {
@@ -84,7 +80,7 @@ Fallible<Settings> secured_properties(Settings settings, const Variables& variab
     if (login.kerberos) properties["sasl.kerberos.service.name"] = login.kerberos->service.name;
     std::string token_url = login.token_url;
     if (const auto path = server::file_of_url(token_url)) {
-      KZ_TRY(token_url, open_token_file(absolute_from(directory, *path)));
+      KZ_TRY(token_url, open_token_file(directory / *path));
     }
     if (!token_url.empty()) properties["sasl.oauthbearer.token.endpoint.url"] = token_url;
   }
@@ -93,11 +89,7 @@ Fallible<Settings> secured_properties(Settings settings, const Variables& variab
     const std::string name(known.key.name);
     if (!name.starts_with("ssl.") || !known.key.implemented) continue;
     const auto value = configs.listener_value(endpoint.listener, name);
-    if (value) properties[name] = name.ends_with(".location") ? absolute_from(directory, *value) : *value;
-  }
-  if (!properties.contains("ssl.truststore.location") && !properties.contains("ssl.truststore.certificates") &&
-      system.contains("javax.net.ssl.trustStore")) {
-    properties["ssl.truststore.location"] = absolute_from(directory, system["javax.net.ssl.trustStore"]);
+    if (value) properties[name] = name.ends_with(".location") ? (directory / *value).string() : *value;
   }
   return properties;
 }
@@ -106,26 +98,17 @@ Fallible<Settings> secured_properties(Settings settings, const Variables& variab
 
 Fallible<KafkaAccess> inter_broker_access(const AgentSession& session) {
   const HostSpec& host = session.host;
-  if (!host.broker) return KafkaAccess();
   const ReleaseStore store({.cluster = session.cluster.name, .host = host, .role = Role::kBroker});
-  Release broker = store.load(store.selection().links.current).value_or(Release());
-  if (broker.files.empty() && !host.broker->apache) return KafkaAccess();
+  const Release broker = store.load(store.selection().links.current).value_or(Release());
+  if (broker.files.empty()) return KafkaAccess();
   Settings settings = release_settings(broker);
-  if (broker.files.empty()) {
-    const ApacheInstall& install = *host.broker->apache;
-    const ApacheServer apache = describe_apache_server(host, Role::kBroker, install);
-    settings = apache_settings(Role::kBroker, apache.config, apache.launch);
-    broker.environment = replacement_variables(apache.launch);
-    broker.user = install.user;
-    broker.directory = install.directory;
-  }
   KZ_TRY(const kafka::Endpoint endpoint, inter_broker_endpoint(settings));
   if (endpoint.security_protocol == "PLAINTEXT") return KafkaAccess();
   KZ_TRY(const Account account, find_account(broker.user));
   auto properties = [&] {
     const ActingAs reader(account);
     const UntrustedFiles of_the_broker;
-    return secured_properties(listener_settings(std::move(settings)), broker.environment, broker.directory, endpoint);
+    return secured_properties(listener_settings(std::move(settings)), broker.directory, endpoint);
   }();
   if (!properties) {
     return failure(
@@ -133,7 +116,7 @@ Fallible<KafkaAccess> inter_broker_access(const AgentSession& session) {
         "kz deploy needs the same login as the brokers");
   }
   if (setting_or(*properties, "sasl.mechanism") == sasl::kGssapi)
-    KZ_RETURN_IF_ERROR(provide_kerberos_helper(account, broker.environment, broker.directory));
+    KZ_RETURN_IF_ERROR(provide_kerberos_helper(account, broker.directory));
   return KafkaAccess{std::move(*properties), account};
 }
 
