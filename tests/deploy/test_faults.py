@@ -69,16 +69,6 @@ def test_restart_killed_at_each_step_restarts_each_broker_once(cluster):
     assert sorted(cluster.rolling_restarts()) == sorted(BROKERS)
 
 
-def test_live_change_killed_at_each_step(cluster):
-    pids = cluster.pids()
-    for value in 2000000, 3000000:  # the second change replaces an override of the first
-        cluster.set("kafka", "message.max.bytes", value)
-        killed_at = cluster.operator.deploy_killed_at_each_step("apply", "--yes", at="set-overrides|begin-step")
-        assert count(killed_at, "set-overrides") == 3
-        assert cluster.setting("message.max.bytes") == [str(value)] * 3
-    assert not cluster.restarted_since(pids)
-
-
 def test_scale_out_and_in_killed_at_each_step(cluster):
     changes = "upload|prepare|stage|begin-|uninstall"
     cluster.set("hosts.kafka4", "broker-id", 4)

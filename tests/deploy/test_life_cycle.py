@@ -58,29 +58,10 @@ def test_status_check_logs_and_exec(cluster):
     assert output.splitlines() == [f"{host}: {host}" for host in HOSTS]
 
 
-def test_dynamic_setting_is_applied_and_rolled_back_without_a_restart(cluster):
-    pids = cluster.pids()
-    cluster.set("kafka", "message.max.bytes", 2000000)
-    assert "message.max.bytes" in cluster.deploy("plan", check=2).stdout
-    cluster.deploy("apply", "--yes")
-    assert cluster.setting("message.max.bytes") == ["2000000"] * 3
-    assert "message.max.bytes=2000000" in cluster.hosts["kafka3"].sh(
-        f"cat {INSTALL_DIR}/broker/current/server.properties"
-    )
-
-    cluster.set("kafka", "message.max.bytes", 3000000)
-    cluster.deploy("apply", "--yes")
-    assert cluster.setting("message.max.bytes") == ["3000000"] * 3
-    cluster.deploy("rollback", "--yes")
-    assert cluster.setting("message.max.bytes") == ["2000000"] * 3
-    cluster.set("kafka", "message.max.bytes", 2000000)
-    assert not cluster.restarted_since(pids)
-
-
-def test_static_setting_restarts_each_broker_once(cluster):
+def test_a_setting_restarts_each_broker_once(cluster):
     pids = cluster.pids()
     cluster.set("kafka", "auto.create.topics.enable", False)
-    cluster.set("kafka", "message.max.bytes", 4000000)  # the override of the earlier live change must not hide it
+    cluster.set("kafka", "message.max.bytes", 4000000)  # brokers could take this one without a restart
     assert "--yes" in cluster.deploy("apply", check=1).output
     assert not cluster.restarted_since(pids)
 

@@ -1,7 +1,6 @@
 #include "cmd/deploy/agent/cluster_handlers.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <boost/json/parse.hpp>
@@ -9,14 +8,12 @@
 #include <chrono>
 #include <iterator>
 #include <memory>
-#include <thread>
 
 #include "cmd/deploy/agent/canary.h"
 #include "cmd/deploy/agent/cluster_access.h"
 #include "cmd/deploy/agent/drain.h"
 #include "cmd/deploy/model/certificate_requests.h"
 #include "cmd/deploy/model/cluster_requests.h"
-#include "cmd/deploy/planning/live_settings.h"
 #include "cmd/deploy/planning/topology.h"
 #include "cmd/kafka/common/znodes.h"
 #include "cmd/process/four_letter_client.h"
@@ -26,6 +23,7 @@
 #include "core/admin/health.h"
 #include "core/admin/partitions/broker_recovery.h"
 #include "core/admin/partitions/stop_safety.h"
+#include "core/config/config_table.h"
 #include "core/kafka/znode/paths.h"
 #include "core/text/host_port.h"
 #include "core/text/number.h"
@@ -37,8 +35,6 @@ namespace {
 constexpr int kSrvrQueryTimeoutMs = 2000;
 constexpr int32_t kKafkaChangeTimeoutMs = 30'000;
 constexpr size_t kVerdictLinesMax = 10;
-constexpr std::chrono::milliseconds kOverridesPause{10};
-constexpr std::chrono::seconds kOverridesTimeout{10};
 constexpr int8_t kBrokerResource = kafka::config_resource::kBroker;
 
 // Returns the value of the line "NAME: VALUE", or "".
@@ -65,24 +61,15 @@ Fallible<ZooKeeperState> handle_query_zookeeper(AgentSession& session, const Que
   return ZooKeeperState{mode, parse_decimal_or_hex<Zxid>(trim(srvr_field(*response, "Zxid"))).value_or(0), true};
 }
 
-// Returns the dynamic settings of one broker. Without `keys`, it returns all of them.
-Fallible<std::vector<admin::ConfigEntry>> describe_overrides(cmd::AdminSession& kafka, int32_t broker,
-                                                             std::optional<std::vector<std::string>> keys) {
-  const std::string name = std::to_string(broker);
-  const admin::DescribeConfigsOptions options{
-      .resource_type = kBrokerResource, .names = {name}, .keys = std::move(keys)};
-  auto described = kafka.run(admin::describe_configs, options);
-  KZ_TRY(auto entries, to_outcome("read the settings of broker " + name, std::move(described.at(name))));
-  std::erase_if(entries, [&name](const admin::ConfigEntry& entry) {
-    return !admin::is_dynamic_config(kBrokerResource, name, entry);
-  });
-  return entries;
-}
-
 // Brokers do not reveal sensitive values, so those are empty.
 Fallible<void> read_broker_overrides(cmd::AdminSession& kafka, BrokerState& broker) {
-  KZ_TRY(const auto entries, describe_overrides(kafka, broker.id, std::nullopt));
-  for (const admin::ConfigEntry& entry : entries) broker.broker_overrides[entry.name] = entry.value.value_or("");
+  const std::string name = std::to_string(broker.id);
+  auto described = kafka.run(admin::describe_configs, {.resource_type = kBrokerResource, .names = {name}});
+  KZ_TRY(const auto entries, to_outcome("read the settings of broker " + name, std::move(described.at(name))));
+  for (const admin::ConfigEntry& entry : entries) {
+    if (admin::is_dynamic_config(kBrokerResource, name, entry))
+      broker.broker_overrides[entry.name] = entry.value.value_or("");
+  }
   return {};
 }
 
@@ -197,47 +184,6 @@ Fallible<Recovery> handle_check_recovery(AgentSession& session, const CheckBroke
   return Recovery{status.done(), status.remaining(), status.summary()};
 }
 
-// Describes each change that the broker does not report yet. Brokers hide sensitive values, so only the presence of
-// such a key is compared.
-Fallible<std::vector<std::string>> unapplied_overrides(cmd::AdminSession& kafka, const SetOverrides& request) {
-  std::vector<std::string> keys, unapplied;
-  keys.reserve(request.changes.size());
-  for (const auto& change : request.changes) keys.push_back(change.first);
-  KZ_TRY(const auto entries, describe_overrides(kafka, request.broker, std::move(keys)));
-  for (const auto& [key, wanted] : request.changes) {
-    const auto entry = std::ranges::find(entries, key, &admin::ConfigEntry::name);
-    if (entry == entries.end()) {
-      if (wanted) unapplied.push_back(key + " is not set");
-    } else if (!wanted) {
-      unapplied.push_back(key + " is still set");
-    } else if (!entry->sensitive && !same_setting_value(key, entry->value, wanted)) {
-      unapplied.push_back(fmt::format("{} is {} instead of {}", key, entry->value.value_or("null"), *wanted));
-    }
-  }
-  return unapplied;
-}
-
-Fallible<Done> handle_set_overrides(AgentSession& session, const SetOverrides& request) {
-  KZ_TRY(const auto kafka, connect_to_kafka(session));
-  const std::string name = std::to_string(request.broker);
-  const admin::AlterConfigsOptions options{
-      .resource_type = kBrokerResource,
-      .resources = {{name, admin::ConfigChanges(request.changes.begin(), request.changes.end())}}};
-  KZ_RETURN_IF_ERROR(
-      to_outcome("change the settings of broker " + name, kafka->run(admin::incremental_alter_configs, options)));
-  // The broker applies the change when ZooKeeper notifies it.
-  const auto deadline = std::chrono::steady_clock::now() + kOverridesTimeout;
-  while (true) {
-    std::this_thread::sleep_for(kOverridesPause);
-    KZ_TRY(const std::vector<std::string> unapplied, unapplied_overrides(*kafka, request));
-    if (unapplied.empty()) return Done{true};
-    if (std::chrono::steady_clock::now() < deadline) continue;
-    return failure(fmt::format("broker {} accepted the new settings, but does not apply them: {}", name,
-                               fmt::join(unapplied, "; ")),
-                   "`kz deploy logs` shows why");
-  }
-}
-
 Fallible<std::unique_ptr<cmd::Znodes>> open_znodes(const AgentSession& session) {
   constexpr int32_t kConnectMs = 10'000;
   cmd::ZkProperties tls;
@@ -251,13 +197,20 @@ Fallible<std::unique_ptr<cmd::Znodes>> open_znodes(const AgentSession& session) 
   return std::move(*znodes);
 }
 
-Fallible<Settings> handle_read_stored_overrides(AgentSession& session, const ReadStoredOverrides& request) {
-  KZ_TRY(const auto znodes, open_znodes(session));
-  const auto stored = znodes->config("brokers", std::to_string(request.broker));
+Fallible<Settings> read_stored_settings(cmd::Znodes& znodes, const std::string& entity) {
+  const auto stored = znodes.config("brokers", entity);
   if (!stored) return failure(stored.error().message);
-  Settings settings(stored->begin(), stored->end());
-  std::erase_if(settings, [](const auto& entry) { return !can_change_live(entry.first, entry.second, entry.second); });
+  Settings settings;
+  for (const auto& [key, value] : *stored) settings[key] = config::password_key(key) ? "" : value;
   return settings;
+}
+
+Fallible<BrokerState> handle_read_stored_overrides(AgentSession& session, const ReadStoredOverrides& request) {
+  KZ_TRY(const auto znodes, open_znodes(session));
+  BrokerState state{.id = request.broker};
+  KZ_TRY(state.broker_overrides, read_stored_settings(*znodes, std::to_string(request.broker)));
+  KZ_TRY(state.cluster_overrides, read_stored_settings(*znodes, zkpath::kDefaultEntity));
+  return state;
 }
 
 Fallible<Done> handle_retire_broker(AgentSession& session, const RetireBroker& request) {
@@ -304,7 +257,6 @@ void add_cluster_handlers(Handlers& handlers) {
   handlers.add<CheckBrokerStop>(Access::kRead, handle_check_stop);
   handlers.add<RecordIsr>(Access::kRead, handle_record_isr);
   handlers.add<CheckBrokerRecovery>(Access::kChange, handle_check_recovery);
-  handlers.add<SetOverrides>(Access::kChange, handle_set_overrides);
   handlers.add<ReadStoredOverrides>(Access::kRead, handle_read_stored_overrides);
   handlers.add<RetireBroker>(Access::kChange, handle_retire_broker);
   handlers.add<RunCanary>(Access::kChange, handle_canary);

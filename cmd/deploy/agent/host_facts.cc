@@ -46,12 +46,10 @@ Fallible<ServerFacts> gather_server_facts(const AgentSession& session, Role role
   ServerFacts facts;
   // This comes first: if no step is running now, none can change the other facts.
   facts.step_running = is_step_running(server);
-  const Selection selection = store.selection();
-  const ReleaseLinks& links = selection.links;
+  const ReleaseLinks links = store.selection().links;
   facts.current = store.load(links.current);
   facts.previous = store.load(links.previous);
   facts.undone_revision = links.undone_revision;
-  if (selection.before && links.previous.empty()) facts.undone = store.load(selection.before->current);
   facts.edited = store.edited_files();
   const std::vector<KnownService> services = store.services();
   KZ_TRY(std::optional<RunningServer> running, store.find_running(services));

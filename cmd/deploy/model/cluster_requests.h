@@ -2,7 +2,6 @@
 // kUnavailable if no broker responds within a few seconds. Those that change anything require LockHost.
 #pragma once
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -75,21 +74,10 @@ struct CheckBrokerRecovery {
 };
 BOOST_DESCRIBE_STRUCT(CheckBrokerRecovery, (), (broker, before, restore_leadership))
 
-// Changes the dynamic settings of one running broker; nullopt deletes one. Returns when the broker reports the new
-// values.
-struct SetOverrides {
-  static constexpr const char* kName = "set-overrides";
-  using Response = Done;
-  int32_t broker = 0;
-  std::map<std::string, std::optional<std::string>> changes{};
-};
-BOOST_DESCRIBE_STRUCT(SetOverrides, (), (broker, changes))
-
-// Reads the dynamic settings of a broker id from ZooKeeper, so no broker has to run. Returns only those of the kind
-// that a live change sets, which are never secret.
+// Reads the dynamic settings of a broker id from ZooKeeper, so no broker has to run. Passwords are empty.
 struct ReadStoredOverrides {
   static constexpr const char* kName = "read-stored-overrides";
-  using Response = Settings;
+  using Response = BrokerState;
   int32_t broker = 0;
 };
 BOOST_DESCRIBE_STRUCT(ReadStoredOverrides, (), (broker))

@@ -45,7 +45,7 @@ struct ServerFacts {
   std::optional<Release> current{};
   std::optional<Release> previous{};
   // The release that the running process was started with; nullopt if the server is stopped. It differs from `current`
-  // after a live change.
+  // if 0.4.0 has changed a setting without a restart, or if systemd started the server just before a step did.
   std::optional<Release> started{};
   int32_t pid = 0;
   int64_t undone_revision = 0;  // the last revision that was rolled back on this server
@@ -54,12 +54,11 @@ struct ServerFacts {
   std::map<std::string, std::string> edited{};
   std::vector<DataDirFacts> dirs{};
   std::vector<PortFacts> ports{};
-  std::optional<Release> undone{};  // the release that was rolled back, if that was the last change of the server
 
   bool running() const { return started.has_value(); }
 };
 BOOST_DESCRIBE_STRUCT(ServerFacts, (),
-                      (current, previous, started, pid, undone_revision, step_running, edited, dirs, ports, undone))
+                      (current, previous, started, pid, undone_revision, step_running, edited, dirs, ports))
 
 struct HostFacts {
   std::string machine_id{};

@@ -15,9 +15,7 @@
 #include "cmd/deploy/operations/steps.h"
 #include "cmd/deploy/operations/survey.h"
 #include "cmd/deploy/planning/identity.h"
-#include "cmd/deploy/planning/live_settings.h"
 #include "cmd/deploy/planning/preflight.h"
-#include "cmd/deploy/planning/render.h"
 #include "cmd/deploy/planning/secure_settings.h"
 #include "cmd/deploy/planning/topology.h"
 #include "core/base/result.h"
@@ -142,31 +140,10 @@ Fallible<void> allow_retired_ids(const Deployment& deployment, const ClusterFact
   return {};
 }
 
-// ZooKeeper keeps the dynamic settings of a broker id after its broker is gone, and a new broker would use them instead
-// of its file. Nothing shows who has set them, and deleting one may also shorten a retention, so the operator decides.
-// A failed read is only a warning, because ZooKeeper may require a login that only the brokers have.
-cmd::Findings inherited_setting_findings(const Deployment& deployment, const Plan& plan) {
-  cmd::Findings findings;
-  for (const ServerChange& change : plan.changes) {
-    if (change.server.role != Role::kBroker || change.kind != ChangeKind::kInstall) continue;
-    const HostSpec& host = deployment.host(change.server.host);
-    const Fallible<Settings> stored = deployment.call_kafka(ReadStoredOverrides{host.broker->id});
-    if (!stored) {
-      findings.push_back({cmd::Level::kWarning, server_label(host.name, Role::kBroker),
-                          "could not check the dynamic settings of its id: " + stored.error().what(),
-                          stored.error().remedy});
-      break;
-    }
-    report_inherited_settings(deployment.spec(), host, *stored, release_settings(change.target), findings);
-  }
-  return findings;
-}
-
-// If ZooKeeper is not serving yet, apply_cluster() checks the inherited settings only after it has started it.
 Fallible<Plan> complete_plan(Deployment& deployment, const ClusterFacts& facts, bool overwrite_edits) {
   KZ_TRY(Plan plan, wanted_plan(deployment.spec(), facts, overwrite_edits));
   KZ_RETURN_IF_ERROR(add_certificate_plan(deployment, plan));
-  if (zookeeper_leader(facts.zookeeper)) append_findings(plan.findings, inherited_setting_findings(deployment, plan));
+  add_stored_overrides(deployment, facts, plan);
   return plan;
 }
 
@@ -318,14 +295,12 @@ Fallible<ApplyResult> apply_cluster(Deployment& deployment, const ApplyOptions& 
   // Run the plan. Certificates are issued after staging, which creates the user and directories of a new host. A change
   // of the ensemble takes several runs, and only the first has certificates to issue.
   CertificatePlan certificates = plan.certificates;
-  const bool zookeeper_served = zookeeper_leader(facts.zookeeper).has_value();  // see complete_plan()
   ApplyOptions steps = options;
   steps.run.after_staging = [&] { return run_certificate_plan(deployment, std::exchange(certificates, {}), nullptr); };
   // The ban on a removed broker's id is stored in ZooKeeper. It is lifted once ZooKeeper is ready, before the new
   // brokers start.
   steps.run.after_role = [&](Role role) -> Fallible<void> {
     if (role != Role::kZooKeeper) return {};
-    if (!zookeeper_served) KZ_RETURN_IF_ERROR(reject_problems(frontend, inherited_setting_findings(deployment, plan)));
     return allow_retired_ids(deployment, facts, new_brokers);
   };
   KZ_RETURN_IF_ERROR(change_members_in_steps(deployment, steps, facts, plan));
@@ -369,7 +344,7 @@ Fallible<bool> roll_back_cluster(Deployment& deployment, const ApplyOptions& opt
   RunOptions run = options.run;
   run.history = History::kUndo;
   Plan plan = plan_changes(spec, facts, targets, options.overwrite_edits);
-  plan_undone_overrides(hosts_with(spec, Role::kBroker), facts, plan);
+  add_stored_overrides(deployment, facts, plan);
   KZ_RETURN_IF_ERROR(confirm_plan(deployment, facts, plan, run));
   KZ_RETURN_IF_ERROR(run_plan(deployment, facts, plan, run));
   return !plan.changes.empty();

@@ -9,8 +9,6 @@
 
 #include "cmd/deploy/model/cluster_requests.h"
 #include "cmd/deploy/planning/identity.h"
-#include "cmd/deploy/planning/live_settings.h"
-#include "cmd/deploy/planning/render.h"
 #include "cmd/deploy/planning/topology.h"
 #include "core/base/result.h"
 
@@ -23,9 +21,6 @@ class BrokerRoll {
 
   Fallible<void> run() {
     KZ_RETURN_IF_ERROR(start_stopped());
-    // Live changes come before any wait. They stop nothing, and may be what a lagging broker needs, such as more
-    // fetchers or a shorter retention.
-    for (const std::string& host : roll_.to_change_live()) KZ_RETURN_IF_ERROR(change_live(host));
     KZ_RETURN_IF_ERROR(await_unchanged());
 
     while (!roll_.to_restart().empty()) {
@@ -83,32 +78,6 @@ class BrokerRoll {
     return {};
   }
 
-  Fallible<void> set_overrides(const std::string& host) {
-    const ServerChange& change = roll_.change(host);
-    if (!change.overrides.empty()) KZ_RETURN_IF_ERROR(request(SetOverrides{id(host), change.overrides}, false));
-    return {};
-  }
-
-  // Before a rollback restarts a broker, deletes those of its outdated overrides that equal the value with which the
-  // process started, which changes nothing for it. After the restart no release has that value, so if the run were
-  // killed then, a later `apply` would take the override for someone else's.
-  Fallible<void> delete_redundant_overrides(const std::string& host) {
-    const std::optional<Release>& started = roll_.facts.hosts.at(host).broker.started;
-    if (roll_.options.history != History::kUndo || !roll_.facts.kafka || !started) return {};
-    const std::vector<BrokerState>& brokers = roll_.facts.kafka->brokers;
-    const auto state = std::ranges::find(brokers, id(host), &BrokerState::id);
-    if (state == brokers.end()) return {};
-
-    const Settings at_start = release_settings(*started);
-    SetOverrides deletion{id(host), roll_.change(host).overrides};
-    std::erase_if(deletion.changes, [&](const auto& entry) {
-      const std::string& key = entry.first;
-      return !same_setting_value(key, setting_value(state->broker_overrides, key), setting_value(at_start, key));
-    });
-    if (!deletion.changes.empty()) KZ_RETURN_IF_ERROR(request(deletion, false));
-    return {};
-  }
-
   // Without ZooKeeper, a broker would fail only after its connection timeout.
   Fallible<void> require_zookeeper() {
     const HostNames hosts = deployment_.reachable(Role::kZooKeeper);
@@ -129,7 +98,6 @@ class BrokerRoll {
     for (const std::string& host : hosts) {
       const Fallible<void> recovered = await_recovery(host, {}, roll_.wait_options(true, ""));
       if (!recovered) return std::unexpected(roll_.put_back(host, recovered.error()));
-      KZ_RETURN_IF_ERROR(set_overrides(host));
     }
 
     // The first checks have skipped the partitions whose leader was still starting.
@@ -154,16 +122,6 @@ class BrokerRoll {
         if (recovery && recovery->done) recovered_.insert(host);
       }
     }
-    return {};
-  }
-
-  // The broker validates the settings, so they go first: if it rejects them, the host is unchanged.
-  Fallible<void> change_live(const std::string& host) {
-    KZ_RETURN_IF_ERROR(check_interrupt(frontend_));
-    const int64_t started_ms = frontend_.monotonic_ms();
-    KZ_RETURN_IF_ERROR(set_overrides(host));
-    KZ_RETURN_IF_ERROR(roll_.run_step({host}, StepAction::kSelect));
-    roll_.finish({host}, "Reconfigured", started_ms);
     return {};
   }
 
@@ -223,17 +181,12 @@ class BrokerRoll {
 
   Fallible<void> restart(const std::string& host) {
     const int64_t started_ms = frontend_.monotonic_ms();
-    if (recovered_.contains(host)) KZ_RETURN_IF_ERROR(delete_redundant_overrides(host));
     KZ_TRY(const IsrRecord before, prepare_stop(host));
     KZ_RETURN_IF_ERROR(check_interrupt(frontend_));
 
     started_.insert(host);
     KZ_RETURN_IF_ERROR(
         roll_.restart(host, [&] { return await_recovery(host, before, roll_.wait_options(false, "")); }));
-
-    // The overrides change only now. Before the restart, removing an override would have exposed the value with which
-    // the old process started.
-    KZ_RETURN_IF_ERROR(set_overrides(host));
     roll_.finish({host}, "Restarted", started_ms);
     return {};
   }

@@ -1,4 +1,4 @@
-// Starts, reconfigures and restarts the brokers of a plan without making a partition unavailable.
+// Starts and restarts the brokers of a plan without making a partition unavailable.
 #pragma once
 #include <cstdint>
 #include <string>

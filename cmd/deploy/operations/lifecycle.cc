@@ -308,11 +308,7 @@ Fallible<void> restart_servers(Deployment& deployment, const std::string& lock_o
     if (std::ranges::count(mark.finished, server) > 0) {
       deployment.frontend().completed("An unfinished run has already restarted " + server_text(spec, server));
     } else {
-      // The overrides delete the dynamic settings that earlier changes without a restart have left on a broker. The
-      // restart makes them redundant.
-      plan.changes.push_back({.server = server,
-                              .kind = found.running() ? ChangeKind::kRestart : ChangeKind::kStart,
-                              .overrides = overrides_ended_by_restart(spec, facts, server)});
+      plan.changes.push_back({.server = server, .kind = found.running() ? ChangeKind::kRestart : ChangeKind::kStart});
     }
   }
   KZ_RETURN_IF_ERROR(confirm_plan(deployment, facts, plan, options));

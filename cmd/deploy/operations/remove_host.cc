@@ -230,13 +230,7 @@ class HostRemoval {
     KZ_RETURN_IF_ERROR(drain());
     KZ_RETURN_IF_ERROR(check_interrupt(frontend_));
 
-    // The dynamic settings of live changes would outlive the broker. It has no replicas that their deletion affects.
-    if (is_installed(Role::kBroker)) {
-      const SetOverrides deletion{host_.broker->id,
-                                  overrides_ended_by_restart(deployment_.spec(), facts_, {host_.name, Role::kBroker})};
-      if (!deletion.changes.empty()) KZ_RETURN_IF_ERROR(deployment_.call_kafka(deletion));
-      KZ_RETURN_IF_ERROR(stop(Role::kBroker));
-    }
+    if (is_installed(Role::kBroker)) KZ_RETURN_IF_ERROR(stop(Role::kBroker));
     // The broker of an unreachable host is still installed, and would register again when the host returns.
     if (!reachable_) KZ_RETURN_IF_ERROR(deployment_.call_kafka(RetireBroker{host_.broker->id}));
 

@@ -22,7 +22,7 @@ bool is_valid_authority(const Authority& authority) {
 }
 
 bool is_valid_server(const ServerFacts& server, Role role) {
-  for (const std::optional<Release>* release : {&server.current, &server.previous, &server.started, &server.undone}) {
+  for (const std::optional<Release>* release : {&server.current, &server.previous, &server.started}) {
     if (*release && ((*release)->role != role || !is_moderate((*release)->revision))) return false;
   }
   return is_moderate(server.undone_revision);

@@ -46,10 +46,6 @@ HostNames Roll::to_restart() const {
   return pending_hosts([](ChangeKind kind) { return kind == ChangeKind::kRestart; });
 }
 
-HostNames Roll::to_change_live() const {
-  return pending_hosts([](ChangeKind kind) { return kind == ChangeKind::kLive; });
-}
-
 HostNames Roll::running() const { return running_hosts(deployment.spec(), facts, role); }
 
 WaitOptions Roll::wait_options(bool interruptible, std::string remedy) const {

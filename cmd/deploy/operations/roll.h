@@ -24,7 +24,6 @@ class Roll {
   // The hosts whose change is not finished yet, by what it requires, in the order of the spec.
   HostNames to_start() const;
   HostNames to_restart() const;
-  HostNames to_change_live() const;
   const ServerChange& change(const std::string& host) const { return *pending_.at(host); }
 
   std::string name(const std::string& host) const { return server_text(deployment.spec(), {host, role}); }

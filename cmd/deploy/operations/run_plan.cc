@@ -10,11 +10,13 @@
 
 #include "cmd/deploy/model/cluster_requests.h"
 #include "cmd/deploy/operations/broker_roll.h"
+#include "cmd/deploy/operations/ensemble.h"
 #include "cmd/deploy/operations/records.h"
 #include "cmd/deploy/operations/roll.h"
 #include "cmd/deploy/operations/survey.h"
 #include "cmd/deploy/operations/zookeeper_roll.h"
 #include "cmd/deploy/planning/identity.h"
+#include "cmd/deploy/planning/overrides.h"
 #include "cmd/deploy/planning/topology.h"
 #include "core/base/result.h"
 
@@ -72,7 +74,32 @@ int64_t count_changes(const Plan& plan, ChangeKind kind) {
   return std::ranges::count(plan.changes, kind, &ServerChange::kind);
 }
 
+// A failed read is only a warning, because ZooKeeper may require a login that only the brokers have.
+cmd::Findings stored_override_findings(const Deployment& deployment, const ClusterFacts& facts, const Plan& plan) {
+  cmd::Findings findings;
+  for (const ServerChange& change : plan.changes) {
+    if (change.server.role != Role::kBroker || !needs_staging(change)) continue;
+    const HostSpec& host = deployment.host(change.server.host);
+    if (registered_broker(facts, host.broker->id) != nullptr) continue;
+
+    const Fallible<BrokerState> stored = deployment.call_kafka(ReadStoredOverrides{host.broker->id});
+    if (!stored) {
+      findings.push_back({cmd::Level::kWarning, server_label(host.name, Role::kBroker),
+                          "could not check the dynamic settings of its id: " + stored.error().what(),
+                          stored.error().remedy});
+      break;
+    }
+    check_overrides(deployment.spec(), facts, host, change.target, *stored, findings);
+  }
+  return findings;
+}
+
 }  // namespace
+
+void add_stored_overrides(const Deployment& deployment, const ClusterFacts& facts, Plan& plan) {
+  if (!zookeeper_leader(facts.zookeeper)) return;
+  std::ranges::move(stored_override_findings(deployment, facts, plan), std::back_inserter(plan.findings));
+}
 
 Fallible<void> check_outages(Deployment& deployment, const ClusterFacts& facts, const Plan& plan,
                              const RunOptions& options) {
@@ -113,7 +140,7 @@ Fallible<cmd::Findings> sandbox_findings(const Deployment& deployment, const Pla
   for (const std::string& host : deployment.reachable()) by_host[host];
   KZ_RETURN_IF_ERROR(deployment.for_each(deployment.reachable(), [&](const HostSpec& host) -> Fallible<void> {
     for (const ServerChange& change : plan.changes) {
-      if (change.server.host != host.name || change.kind == ChangeKind::kLive || change.target.unit.empty()) continue;
+      if (change.server.host != host.name || change.target.unit.empty()) continue;
       KZ_TRY(cmd::Findings found, deployment.call(host.name, CheckSandbox{change.target}));
       for (cmd::Finding& finding : found) finding.where = server_label(host.name, change.server.role);
       std::ranges::move(found, std::back_inserter(by_host.at(host.name)));
@@ -165,6 +192,11 @@ Fallible<void> run_plan(Deployment& deployment, const ClusterFacts& facts, const
     if (std::ranges::any_of(plan.changes, has_role)) KZ_RETURN_IF_ERROR(check_interrupt(deployment.frontend()));
     Roll roll(deployment, observed, options, role, plan, has_restarted);
     KZ_RETURN_IF_ERROR(role == Role::kBroker ? roll_brokers(roll) : roll_zookeeper(roll));
+    if (role == Role::kZooKeeper) {
+      // The plan has these warnings already if ZooKeeper was serving when it was made.
+      const auto reject = zookeeper_leader(facts.zookeeper) ? reject_only_problems : reject_problems;
+      KZ_RETURN_IF_ERROR(reject(deployment.frontend(), stored_override_findings(deployment, facts, plan)));
+    }
     if (options.after_role) KZ_RETURN_IF_ERROR(options.after_role(role));
   }
   return {};
@@ -185,9 +217,6 @@ Fallible<void> confirm_plan(Deployment& deployment, const ClusterFacts& facts, c
   if (const int64_t restarts = count_changes(plan, ChangeKind::kRestart); restarts > 0) {
     return frontend.confirm(
         fmt::format("Restart {}{}?", count_text(restarts, "server"), restarts > 1 ? ", one at a time" : ""), "");
-  }
-  if (const int64_t live = count_changes(plan, ChangeKind::kLive); live > 0) {
-    return frontend.confirm(fmt::format("Reconfigure {}?", count_text(live, "running server")), "");
   }
   const int64_t stopped = std::ranges::count_if(plan.changes, [](const ServerChange& change) {
     return change.kind == ChangeKind::kStart && !change.differences.empty();

@@ -19,20 +19,6 @@
 namespace kz::deploy {
 namespace {
 
-const char* drift_name(ChangeKind kind) {
-  switch (kind) {
-    case ChangeKind::kInstall:
-      return "install";
-    case ChangeKind::kStart:
-      return "start";
-    case ChangeKind::kRestart:
-      return "restart";
-    case ChangeKind::kLive:
-      return "reconfigure";
-  }
-  std::unreachable();
-}
-
 ServerStatus observed_status(const HostSpec& host, Role role, const ClusterFacts& facts) {
   ServerStatus status{.server = {host.name, role}, .id = server_id(host, role), .state = "unreachable"};
   const ServerFacts* found = server_facts(facts, status.server);
@@ -94,7 +80,9 @@ std::string unfinished_revision(const ClusterSpec& spec, const ClusterFacts& fac
 
 Fallible<Plan> drift_plan(const Deployment& deployment, ClusterFacts facts) {
   KZ_RETURN_IF_ERROR(select_binaries(deployment, facts));
-  return wanted_plan(deployment.spec(), facts, false);
+  KZ_TRY(Plan plan, wanted_plan(deployment.spec(), facts, false));
+  add_stored_overrides(deployment, facts, plan);
+  return plan;
 }
 
 Fallible<void> add_certificate_status(Deployment& deployment, DeploymentStatus& status) {
@@ -205,7 +193,7 @@ Fallible<DeploymentStatus> query_status(Deployment& deployment) {
     add_data_findings(deployment.spec(), server, facts.hosts.at(server.host), status.findings);
     if (plan) {
       const auto change = std::ranges::find(plan->changes, server, &ServerChange::server);
-      row.drift = change == plan->changes.end() ? "none" : drift_name(change->kind);
+      row.drift = change == plan->changes.end() ? "none" : action_name(change->kind);
     }
     KZ_TRY(const bool restarting, has_unfinished_restart(deployment, server));
     if (restarting && status.unfinished.empty()) status.unfinished = "restart";

@@ -18,7 +18,7 @@ struct ServerStatus {
   std::optional<int32_t> pid{};
   std::optional<std::string> version{};  // such as "kz 1.0.0 (5f3a9c01)"
   std::optional<std::string> mode{};     // ZooKeeper's mode, or "controller"
-  std::optional<std::string> drift{};  // what `apply` would do: "none", "install", "start", "restart" or "reconfigure"
+  std::optional<std::string> drift{};    // what `apply` would do: "none", "install", "start" or "restart"
 };
 
 struct DeploymentStatus {

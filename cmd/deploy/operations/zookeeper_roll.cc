@@ -198,11 +198,6 @@ Fallible<void> roll_zookeeper(Roll& roll) {
   const HostNames started = roll.to_start();
   KZ_RETURN_IF_ERROR(start_zookeeper_servers(roll));
 
-  const HostNames live = roll.to_change_live();
-  const int64_t live_ms = frontend.monotonic_ms();
-  KZ_RETURN_IF_ERROR(roll.run_step(live, StepAction::kSelect));
-  roll.finish(live, "Updated", live_ms);
-
   std::string culprit;
   const bool restarts = !roll.to_restart().empty();
   while (!roll.to_restart().empty()) {

@@ -4,12 +4,13 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <iterator>
 #include <set>
 #include <utility>
 
 #include "cmd/deploy/planning/change_checks.h"
 #include "cmd/deploy/planning/identity.h"
-#include "cmd/deploy/planning/live_settings.h"
+#include "cmd/deploy/planning/overrides.h"
 #include "cmd/deploy/planning/render.h"
 #include "cmd/deploy/planning/topology.h"
 #include "core/config/config_table.h"
@@ -18,13 +19,12 @@
 namespace kz::deploy {
 namespace {
 
-Difference masked_difference(const std::string& key, std::optional<std::string> from, std::optional<std::string> to,
-                             bool live = false) {
+Difference masked_difference(const std::string& key, std::optional<std::string> from, std::optional<std::string> to) {
   if (config::password_key(key) || is_secret_key(key)) {
     if (from) from = zk::kHiddenValue;
     if (to) to = zk::kHiddenValue;
   }
-  return {key, std::move(from), std::move(to), live};
+  return {key, std::move(from), std::move(to)};
 }
 
 std::set<std::string> keys_in(std::initializer_list<const Settings*> all) {
@@ -67,32 +67,6 @@ std::vector<Difference> process_differences(const Release& from, const Release& 
   return out;
 }
 
-// Compares the target with what the broker really uses, so that the result is right wherever an earlier run was killed.
-void compare_broker_settings(const Settings& started, const Settings& current, const Settings& wanted,
-                             const DynamicSettings& dynamic, bool responds, ServerChange& change) {
-  for (const std::string& key : keys_in({&started, &current, &wanted, &dynamic.own})) {
-    const auto at_start = setting_value(started, key), in_file = setting_value(current, key);
-    const auto own = setting_value(dynamic.own, key), to = setting_value(wanted, key);
-    const auto in_use = own ? own : at_start;
-    // While a foreign setting hides the file's value, changing the file is all there is to do.
-    const bool hidden = !own && dynamic.foreign.contains(key) && can_change_live(key, to, to);
-    if (in_use == to || hidden) {
-      if (in_file != to) change.differences.push_back(masked_difference(key, in_file, to, true));
-      continue;
-    }
-    // Deleting a dynamic setting restores the value that the broker was started with, not the default.
-    const bool live = responds && (to || !at_start) && can_change_live(key, in_use, to);
-    change.differences.push_back(masked_difference(key, in_use, to, live));
-    if (live) change.overrides[key] = to == at_start ? std::nullopt : to;
-  }
-}
-
-const BrokerState* registered_broker(const ClusterFacts& facts, int32_t id) {
-  if (!facts.kafka) return nullptr;
-  const auto broker = std::ranges::find(facts.kafka->brokers, id, &BrokerState::id);
-  return broker == facts.kafka->brokers.end() ? nullptr : &*broker;
-}
-
 // Returns the edited files as differences, or reports them as problems.
 std::vector<Difference> hand_edits(const std::string& where, const ServerFacts& server, bool overwrite,
                                    cmd::Findings& findings) {
@@ -124,11 +98,12 @@ std::optional<ServerChange> plan_server(const HostSpec& host, const ServerFacts&
     change.differences.push_back({"binary", std::nullopt, binary_label(target)});
     return change;
   }
-  const Release& started = server.running() ? *server.started : *server.current;
   const auto append = [&](const std::vector<Difference>& more) {
     change.differences.insert(change.differences.end(), more.begin(), more.end());
   };
-  append(process_differences(started, target));
+  if (server.started) append(release_differences(*server.started, target));
+  // Even if the process is right, the next start might use another release.
+  if (server.current && change.differences.empty()) append(release_differences(*server.current, target));
   append(hand_edits(where, server, overwrite_edits, findings));
   // A directory that is offline stays so until the server restarts.
   if (const HostFacts& found = facts.hosts.at(host.name); found.new_disk && server.running()) {
@@ -136,33 +111,8 @@ std::optional<ServerChange> plan_server(const HostSpec& host, const ServerFacts&
       change.differences.push_back({dir, "missing", "new disk"});
   }
 
-  const Settings wanted = release_settings(target);
-  DynamicSettings dynamic;
-  if (target.role == Role::kBroker) {
-    const BrokerState* state = registered_broker(facts, host.broker->id);
-    dynamic = dynamic_settings(server, state, wanted);
-    if (state != nullptr) report_hidden_settings(where, *state, dynamic, wanted, findings);
-    compare_broker_settings(release_settings(started), release_settings(server.current.value_or(started)), wanted,
-                            dynamic, state != nullptr && server.running(), change);
-  } else {
-    append(setting_differences(release_settings(started), wanted));
-  }
-
-  if (server.running() && std::ranges::all_of(change.differences, &Difference::live)) {
-    // The process is right, but the next start might still use another release.
-    if (change.differences.empty() && server.current && server.current->id != target.id) {
-      change.differences.push_back({"release", server.current->id, target.id, true});
-    }
-    if (change.differences.empty()) return std::nullopt;
-    change.kind = ChangeKind::kLive;
-    return change;
-  }
+  if (server.running() && change.differences.empty()) return std::nullopt;
   change.kind = server.running() ? ChangeKind::kRestart : ChangeKind::kStart;
-  change.overrides.clear();
-  for (const auto& [key, value] : dynamic.own) {
-    const bool exists = registered_broker(facts, host.broker->id) != nullptr;  // otherwise it is only assumed
-    if (exists || setting_value(wanted, key) != value) change.overrides[key] = std::nullopt;
-  }
   return change;
 }
 
@@ -170,6 +120,12 @@ std::optional<ServerChange> plan_server(const HostSpec& host, const ServerFacts&
 
 std::string binary_label(const Release& release) {
   return fmt::format("kz {} ({})", release.version, release.binary_sha256.substr(0, 8));
+}
+
+std::vector<Difference> release_differences(const Release& from, const Release& to) {
+  std::vector<Difference> out = process_differences(from, to);
+  std::ranges::move(setting_differences(release_settings(from), release_settings(to)), std::back_inserter(out));
+  return out;
 }
 
 Plan plan_changes(const ClusterSpec& spec, const ClusterFacts& facts, const Targets& targets, bool overwrite_edits) {
@@ -193,44 +149,13 @@ Plan plan_changes(const ClusterSpec& spec, const ClusterFacts& facts, const Targ
                                  ""});
       }
       check_target(spec, *host, server, target->second, plan.findings);
+      if (const BrokerState* state = role == Role::kBroker ? registered_broker(facts, host->broker->id) : nullptr)
+        check_overrides(spec, facts, *host, target->second, *state, plan.findings);
       auto change = plan_server(*host, server, target->second, facts, overwrite_edits, plan.findings);
       if (change) plan.changes.push_back(std::move(*change));
     }
   }
   return plan;
-}
-
-std::map<std::string, std::optional<std::string>> overrides_ended_by_restart(const ClusterSpec& spec,
-                                                                             const ClusterFacts& facts,
-                                                                             const ServerName& server) {
-  std::map<std::string, std::optional<std::string>> deletions;
-  const ServerFacts& found = facts.hosts.at(server.host).server(server.role);
-  if (server.role != Role::kBroker || !found.current) return deletions;
-  const BrokerState* state = registered_broker(facts, host_named(spec, server.host)->broker->id);
-  if (state == nullptr) return deletions;
-  for (const auto& [key, value] : dynamic_settings(found, state, {}).own) deletions[key] = std::nullopt;
-  return deletions;
-}
-
-void plan_undone_overrides(const std::vector<const HostSpec*>& brokers, const ClusterFacts& facts, Plan& plan) {
-  for (const HostSpec* host : brokers) {
-    ServerChange change{.server = {host->name, Role::kBroker}, .kind = ChangeKind::kLive};
-    const ServerFacts& server = facts.hosts.at(host->name).broker;
-    const BrokerState* state = registered_broker(facts, host->broker->id);
-    if (state == nullptr || !server.undone || !server.current || !server.started) continue;
-    // Deleting a dynamic setting exposes the value with which the process started.
-    if (server.started->id != server.current->id) continue;
-    if (std::ranges::count(plan.changes, change.server, &ServerChange::server) > 0) continue;
-    const Settings undone = release_settings(*server.undone), current = release_settings(*server.current);
-    for (const auto& [key, value] : state->broker_overrides) {
-      const auto wanted = setting_value(current, key);
-      if (!same_setting_value(key, setting_value(undone, key), value) || !can_change_live(key, value, value)) continue;
-      if (same_setting_value(key, wanted, value)) continue;
-      change.differences.push_back(masked_difference(key, value, wanted, true));
-      change.overrides[key] = std::nullopt;
-    }
-    if (!change.overrides.empty()) plan.changes.push_back(std::move(change));
-  }
 }
 
 }  // namespace kz::deploy

@@ -29,14 +29,12 @@ enum class ChangeKind : uint8_t {
   kInstall,  // a new server
   kStart,    // the server is installed but stopped
   kRestart,
-  kLive,  // the running server takes the change without a restart
 };
 
 struct Difference {
   std::string key{};                  // a configuration key, or "binary", "unit" and so on
   std::optional<std::string> from{};  // secrets are masked
   std::optional<std::string> to{};
-  bool live = false;
 };
 
 struct ServerChange {
@@ -44,9 +42,6 @@ struct ServerChange {
   ChangeKind kind = ChangeKind::kRestart;
   Release target{};
   std::vector<Difference> differences{};
-  // Changes to the broker's own dynamic settings; nullopt deletes one. For kLive they are the change itself. Otherwise
-  // they remove the overrides of earlier live changes, which would hide the new file.
-  std::map<std::string, std::optional<std::string>> overrides{};
 };
 
 struct Plan {
@@ -57,27 +52,22 @@ struct Plan {
   bool empty() const { return changes.empty() && certificates.empty(); }
 };
 
+// Compares the binary, the settings and everything else that a server is started with.
+std::vector<Difference> release_differences(const Release& from, const Release& to);
+
 // Servers without a target are left alone. With overwrite_edits, a file that was edited by hand is a change instead of
 // a problem.
 Plan plan_changes(const ClusterSpec& spec, const ClusterFacts& facts, const Targets& targets,
                   bool overwrite_edits = false);
 
-// Adds live changes that delete the dynamic settings of releases that were already rolled back on these hosts. A
-// rollback can delete them only after it has started the broker, so an interrupted one may have left them.
-void plan_undone_overrides(const std::vector<const HostSpec*>& brokers, const ClusterFacts& facts, Plan& plan);
-
-// Returns the deletions of the dynamic settings that earlier live changes have left on a broker. A restart makes them
-// redundant, and they would hide the settings for all brokers.
-std::map<std::string, std::optional<std::string>> overrides_ended_by_restart(const ClusterSpec& spec,
-                                                                             const ClusterFacts& facts,
-                                                                             const ServerName& server);
-
 // Such as "kz 1.0.0 (5f3a9c01)".
 std::string binary_label(const Release& release);
 
+// Returns "install", "start" or "restart".
+const char* action_name(ChangeKind kind);
 // Formats the changes for the operator, by host and key.
 std::string plan_text(const Plan& plan);
-// {"changes": [{"host", "role", "action", "differences": [{"key", "from", "to", "live"}]}], "certificates": [STEP],
+// {"changes": [{"host", "role", "action", "differences": [{"key", "from", "to"}]}], "certificates": [STEP],
 //  "findings": [...]}
 boost::json::value plan_json(const Plan& plan);
 // [{"level", "where", "what", "remedy"}]

@@ -15,18 +15,6 @@
 namespace kz::deploy {
 namespace {
 
-struct ChangeWords {
-  ChangeKind kind;
-  const char* action;  // in JSON
-  const char* text;
-};
-constexpr ChangeWords kChangeWords[] = {{ChangeKind::kInstall, "install", "install"},
-                                        {ChangeKind::kStart, "start", "start"},
-                                        {ChangeKind::kRestart, "restart", "restart"},
-                                        {ChangeKind::kLive, "live", "change live"}};
-
-const ChangeWords& words_for(ChangeKind kind) { return *std::ranges::find(kChangeWords, kind, &ChangeWords::kind); }
-
 std::string shown_value(const std::optional<std::string>& value) {
   if (!value) return "(not set)";
   return value->empty() ? "\"\"" : escape_controls(escape_property(*value, false));
@@ -38,13 +26,17 @@ boost::json::value nullable_json(const std::optional<std::string>& value) {
 
 }  // namespace
 
+const char* action_name(ChangeKind kind) {
+  return kind == ChangeKind::kInstall ? "install" : kind == ChangeKind::kStart ? "start" : "restart";
+}
+
 std::string plan_text(const Plan& plan) {
   if (plan.empty()) return "No changes.\n";
   std::string out;
   for (const std::string& step : certificate_steps(plan.certificates)) out += step + "\n";
   if (plan.changes.empty()) return out;
   for (const ServerChange& change : plan.changes) {
-    out += fmt::format("{}: {}", server_label(change.server.host, change.server.role), words_for(change.kind).text);
+    out += fmt::format("{}: {}", server_label(change.server.host, change.server.role), action_name(change.kind));
     if (change.kind == ChangeKind::kInstall && change.differences.size() == 1) {
       out += " " + shown_value(change.differences.front().to) + "\n";
       continue;
@@ -56,9 +48,9 @@ std::string plan_text(const Plan& plan) {
     }
   }
   std::vector<std::string> counts;
-  for (const ChangeWords& words : kChangeWords) {
-    const auto count = std::ranges::count(plan.changes, words.kind, &ServerChange::kind);
-    if (count > 0) counts.push_back(fmt::format("{} to {}", count, words.text));
+  for (const ChangeKind kind : {ChangeKind::kInstall, ChangeKind::kStart, ChangeKind::kRestart}) {
+    const auto count = std::ranges::count(plan.changes, kind, &ServerChange::kind);
+    if (count > 0) counts.push_back(fmt::format("{} to {}", count, action_name(kind)));
   }
   return out + fmt::format("Plan: {}.\n", fmt::join(counts, ", "));
 }
@@ -85,13 +77,12 @@ boost::json::value plan_json(const Plan& plan) {
       item["key"] = difference.key;
       item["from"] = nullable_json(difference.from);
       item["to"] = nullable_json(difference.to);
-      item["live"] = difference.live;
       differences.push_back(std::move(item));
     }
     boost::json::object item;
     item["host"] = change.server.host;
     item["role"] = role_name(change.server.role);
-    item["action"] = words_for(change.kind).action;
+    item["action"] = action_name(change.kind);
     item["differences"] = std::move(differences);
     changes.push_back(std::move(item));
   }

@@ -7,6 +7,7 @@ requests."""
 import json
 import os
 import re
+import shlex
 import shutil
 import signal
 import socket
@@ -137,17 +138,28 @@ def test_second_apply_changes_nothing(cluster):
 
 
 @pytest.mark.slow
-def test_dynamic_setting_changes_live_and_rolls_back(cluster):
-    pids, text, before = cluster.pids(), cluster.file.read_text(), cluster.setting("message.max.bytes")
-    cluster.set("kafka", "message.max.bytes", 2000000)
-    assert "--yes" in cluster.deploy("apply", check=1).stderr
+def test_a_dynamic_setting_stays_and_blocks_a_change_that_it_would_hide(cluster):
+    key, text = "message.max.bytes", cluster.file.read_text()
+    cluster.tool("configs", "--alter", "--broker", 1, "--add-config", f"{key}=3000000")
+    cluster.deploy("restart", "--host", "node1", "--role", "broker", "--yes")
+    pids = cluster.pids()
+    cluster.set("kafka", key, 2000000)
+    assert f"give {key} the same value in both places" in cluster.deploy("apply", "--yes", check=1).stdout
+    assert not cluster.restarted_since(pids, check=1) and "3000000" in cluster.setting(key)
+
+    cluster.tool("configs", "--alter", "--broker", 1, "--add-config", f"{key}=2000000")
+    kzlib.wait_for("the new value", lambda: "2000000" in cluster.setting(key))
     cluster.deploy("apply", "--yes")
-    assert cluster.setting("message.max.bytes") == {"2000000"}
+    assert cluster.restarted_since(pids) == servers("broker")
+    [command] = re.findall(r"delete it with `kz (.*)`", cluster.deploy("plan").stdout)
+    kzlib.run(cluster.kz, *shlex.split(command), check=0)
+    kzlib.wait_for("the deletion", lambda: not cluster.status()["findings"])
+    assert cluster.setting(key) == {"2000000"}
+
     cluster.deploy("rollback", "--yes")
-    assert cluster.setting("message.max.bytes") == before
+    assert "2000000" not in cluster.setting(key)
     assert "Nothing to roll back" in cluster.deploy("rollback", "--yes").stdout
     cluster.file.write_text(text)
-    assert not cluster.restarted_since(pids)
 
 
 @pytest.mark.slow

@@ -212,7 +212,7 @@ def test_history(host):
     assert not (host.broker / "previous").is_symlink()
 
 
-def test_running_release_is_known_after_live_changes_and_survives_pruning(host):
+def test_running_release_is_known_after_a_selection_and_survives_pruning(host):
     pid = host.facts()["pid"]
     for name in "bcdef":
         host.agent.close()
@@ -427,45 +427,6 @@ def test_kerberos_runs_only_as_the_user_of_the_broker(kz, bare, tmp_path_factory
         os.kill(int(pid), signal.SIGKILL)
         kzlib.wait_for("a new login", lambda: "body" in agent.send("query-kafka", overrides=False))
         assert agent.close() == 0
-
-
-@pytest.mark.slow
-def test_overrides_are_verified_by_value(kz, bare, tmp_path_factory):
-    dev = kzlib.Dev(kz, tmp_path_factory.mktemp("dev"), properties="broker.id=1\npassword.encoder.secret=secret\n")
-    try:
-        bare.spec["broker"]["port"] = dev.start().port
-        agent = bare.connect()
-        # The broker reports the first three in another spelling, and hides the last.
-        agent.call(
-            "set-overrides",
-            broker=1,
-            changes={
-                "log.cleaner.min.cleanable.ratio": "0.250",
-                "log.cleanup.policy": "compact, delete",
-                "log.preallocate": "FALSE",
-                "listener.name.other.ssl.key.password": "hunter2",
-            },
-        )
-
-        # After a notification with this sequence number, the broker skips all later ones.
-        for command in (
-            [
-                "set",
-                "/config/brokers/1",
-                '{"version":1,"config":{"message.max.bytes":"2000000","log.retention.ms":"9000000"}}',
-            ],
-            ["create", "/config/changes/config_change_2000000000", '{"version":2,"entity_path":"brokers/1"}'],
-        ):
-            kzlib.run(kz, "zk-cli", "-server", f"127.0.0.1:{dev.zk_port}", *command, check=0)
-        kzlib.wait_for(
-            "the notification", lambda: "=2000000" in dev.tool("configs", "--describe", "--broker", 1).stdout
-        )
-        failure = agent.fails(
-            "set-overrides", broker=1, changes={"message.max.bytes": "3000000", "log.retention.ms": "9000000"}
-        )
-        assert failure["message"].endswith("does not apply them: message.max.bytes is 2000000 instead of 3000000")
-    finally:
-        dev.stop()
 
 
 def test_listen_connect_and_busy_ports(bare):

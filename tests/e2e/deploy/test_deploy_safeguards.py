@@ -184,12 +184,11 @@ def test_a_new_disk_is_used_when_the_operator_says_so(single):
     assert single.status()["healthy"]
 
 
-def test_a_restore_brings_back_no_live_change_of_an_earlier_file(single, tmp_path):
+def test_a_restore_brings_back_no_dynamic_setting_that_the_file_had(single, tmp_path):
     with edited(single.file, str):
         single.set("kafka", "log.retention.ms", 3600000)
-        single.deploy("apply", "--yes")
+        single.tool("configs", "--alter", "--broker", 1, "--add-config", "log.retention.ms=3600000")
         single.deploy("backup", tmp_path / "backup")
-    single.deploy("apply", "--yes", "--accept-older-file")
     single.deploy("stop", "--yes")
     shutil.rmtree(single.dir / "hosts/node1/zookeeper/version-2")
     single.deploy("restore", tmp_path / "backup", "--yes")
@@ -250,13 +249,14 @@ def test_destroy_keeps_the_keys_and_the_cluster_comes_back_secure(secure):
     secure.tool("topics", "--list", "--command-config", client)
 
 
-def test_a_reinstalled_broker_does_not_inherit_a_live_change(secure):
-    secure.set("kafka", "log.retention.ms", 3600000)
-    secure.deploy("apply", "--yes")
+def test_a_reinstalled_broker_does_not_inherit_a_dynamic_setting(secure):
+    client = "--command-config", secure.dir / "client.properties"
+    for broker in 1, 2:
+        secure.tool("configs", *client, "--alter", "--broker", broker, "--add-config", "log.retention.ms=3600000")
     secure.deploy("destroy", "--yes")
     secure.set("kafka", "log.retention.ms", -1)
     rejected = output(secure.deploy("apply", "--yes", check=1))
-    commands = re.findall(r"delete them with `kz deploy (.*)`", rejected)
+    commands = re.findall(r"delete it with `kz deploy (.*)`", rejected)
     assert len(commands) == 2 and "log.retention.ms=3600000" in rejected
     for command in commands:
         secure.deploy(*shlex.split(command))

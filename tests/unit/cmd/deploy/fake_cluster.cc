@@ -46,7 +46,7 @@ class FakeCluster::FakeAgent final : public Agent {
     cluster_.advance();
     return dispatch<LockHost, GatherFacts, Listen, Connect, PrepareHost, StageRelease, BeginStep, AwaitStep, ReadLog,
                     Uninstall, QueryZooKeeper, QueryKafka, CheckBrokerStop, RecordIsr, CheckBrokerRecovery,
-                    SetOverrides, ReadStoredOverrides, RunCanary, PlanDrain, BeginDrain, AwaitDrain, ReadRestartMark,
+                    ReadStoredOverrides, RunCanary, PlanDrain, BeginDrain, AwaitDrain, ReadRestartMark,
                     WriteRestartMark, WriteRecord, RetireBroker, CheckSandbox, ClaimData>(name, body);
   }
 
@@ -111,9 +111,6 @@ class FakeCluster::FakeAgent final : public Agent {
                                                                   server.undone_revision,
                                                                   server.step.has_value()};
     }
-    const FakeServer& own = host_.servers.at(Role::kBroker);
-    facts.broker.undone = staged_release(own, own.undone);
-    if (host_.reports_broker_data) facts.broker.dirs = {{.path = "/data/kafka", .has_data = true}};
     for (const auto& [role, disk] : host_.disks) {
       if (!cluster_.has_disks || !spec_.has(role)) continue;
       const bool is_broker = role == Role::kBroker;
@@ -244,13 +241,8 @@ class FakeCluster::FakeAgent final : public Agent {
     return Recovery{left_ms == 0 && !offline, left_ms, "orders-0 waits for broker " + std::to_string(request.broker)};
   }
 
-  Settings handle(const ReadStoredOverrides& request) { return broker(request.broker).overrides; }
-  Done handle(const SetOverrides& request) {
-    for (const auto& [key, value] : request.changes) {
-      broker(request.broker).overrides.erase(key);
-      if (value) broker(request.broker).overrides[key] = *value;
-    }
-    return change("override " + cluster_.host_of(request.broker));
+  BrokerState handle(const ReadStoredOverrides& request) {
+    return {.broker_overrides = broker(request.broker).overrides};
   }
 
   Fallible<Done> handle(const RunCanary& request) {
@@ -406,7 +398,6 @@ void FakeCluster::end_step(const std::string& host, FakeServer& target) {
     starts = target.step_stopped_it;
   } else if (next != target.current) {
     if (step.history == History::kUndo) target.undone_revision = target.staged.at(target.current).revision;
-    target.undone = step.history == History::kUndo ? target.current : "";
     const std::string before = std::exchange(target.previous_before_step, target.previous);
     target.previous = step.history == History::kAdvance   ? target.current
                       : step.history == History::kPutBack ? before

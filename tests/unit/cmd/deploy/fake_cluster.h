@@ -31,7 +31,6 @@ struct FakeServer {
   std::string current{};
   std::string previous{};
   std::string previous_before_step{};
-  std::string undone{};
   int64_t undone_revision = 0;
   std::optional<Release> started{};
   int32_t pid = 0;
@@ -59,8 +58,7 @@ struct FakeHost {
   bool read_only = false;           // the install directory
   bool second_disk_failed = false;  // the broker's second log directory is an empty mount point
   bool listening = false;           // see Listen
-  bool reports_broker_data = false;
-  bool zookeeper_responds = true;  // to the agent; the server works in either case
+  bool zookeeper_responds = true;   // to the agent; the server works in either case
   std::string lock_owner{};
   std::vector<std::string> members{};
   HostRecord record{};

@@ -143,8 +143,6 @@ TEST_CASE("only a broker that the run has started gets its leadership back") {
   Installed cluster;
   CHECK(std::exchange(cluster.elected_brokers, {}).size() == 3);
   CHECK(cluster.apply() == "");
-  cluster.set(Role::kBroker, "message.max.bytes", "5000");
-  CHECK(cluster.apply() == "");
   CHECK(cluster.elected_brokers.empty());
   CHECK(cluster.restart({.hosts = {"h2"}}) == "");
   CHECK(cluster.elected_brokers == std::set<int32_t>{2});
@@ -303,17 +301,6 @@ TEST_CASE("a recovery may take any time while it makes progress") {
   cluster.settle();
   CHECK(cluster.restart({.role = Role::kBroker}) == "");
   CHECK(cluster.violated() == "");
-}
-
-TEST_CASE("a live change does not wait for a broker that is behind") {
-  Installed cluster;
-  cluster.on_event = [&](const std::string& event) { cluster.ctrl_c |= event == "select h3 broker"; };
-  const int64_t started_ms = cluster.monotonic_ms();
-  cluster.set(Role::kBroker, "num.replica.fetchers", "2");
-  cluster.recovery_ms = 60'000;
-  CHECK(cluster.apply().starts_with("interrupted"));
-  CHECK(cluster.take_events("override").size() == 3);
-  CHECK(cluster.monotonic_ms() - started_ms < 10'000);
 }
 
 TEST_CASE("a server that fails is put back, its log is shown, and no other is touched") {
@@ -493,15 +480,13 @@ TEST_CASE("destroy and remove leave servers alone that have no record of this cl
   CHECK(cluster.hosts["h4"].record.deploy_id == cluster.deploy_id);
 }
 
-TEST_CASE("a live change and a new host are applied while a host is dead") {
+TEST_CASE("a new host is installed while a host is dead") {
   Installed cluster;
   cluster.hosts["h3"].reachable = false;
   for (const Role role : kRoles) cluster.server("h3", role).started.reset();
   cluster.grow(4, 3);
-  cluster.set(Role::kBroker, "message.max.bytes", "5000");
   CHECK(cluster.apply() == "");
   CHECK(cluster.events("start") == "start h4 broker");
-  CHECK(cluster.server("h1", Role::kBroker).overrides.size() == 1);
 }
 
 TEST_CASE("an older file, a removed host and a loss of security need consent") {
@@ -554,55 +539,43 @@ TEST_CASE("one rollback undoes a change that a host has caught up with") {
     REQUIRE(cluster.apply() == "");
   }
   CHECK(cluster.rollback() == "");
-  for (const char* host : {"h1", "h2", "h3"}) CHECK(cluster.server(host, Role::kBroker).overrides.empty());
+  for (const char* host : {"h1", "h2", "h3"})
+    CHECK(cluster.started_value(host, Role::kBroker, "message.max.bytes") == "");
 }
 
-TEST_CASE("a restart deletes the dynamic settings of earlier live changes") {
+TEST_CASE("a stopped broker does not start with a change that a dynamic setting would hide") {
   Installed cluster;
-  cluster.set(Role::kBroker, "log.retention.ms", "5");
-  REQUIRE(cluster.apply() == "");
-  REQUIRE(!cluster.server("h2", Role::kBroker).overrides.empty());
-  CHECK(cluster.restart({.role = Role::kBroker}) == "");
-  CHECK(cluster.server("h2", Role::kBroker).overrides.empty());
-  CHECK(cluster.matches_spec());
-}
-
-TEST_CASE("remove deletes the dynamic settings of live changes, and no others") {
-  Installed cluster(4, 3);
-  cluster.set(Role::kBroker, "log.retention.ms", "5");
-  REQUIRE(cluster.apply() == "");
-  cluster.server("h4", Role::kBroker).overrides["message.max.bytes"] = "7";
-  CHECK(cluster.remove("h4") == "");
-  CHECK(cluster.server("h4", Role::kBroker).overrides == Settings{{"message.max.bytes", "7"}});
+  cluster.server("h2", Role::kBroker).overrides["log.retention.ms"] = "5";
+  SUBCASE("while ZooKeeper runs") { REQUIRE(cluster.stop({.role = Role::kBroker}) == ""); }
+  SUBCASE("in a stopped cluster") { REQUIRE(cluster.stop() == ""); }
+  cluster.take_events();
+  cluster.set(Role::kBroker, "log.retention.ms", "6");
+  CHECK(cluster.apply().contains("so the change would have no effect"));
+  CHECK(!cluster.events("start").contains("broker"));
+  CHECK(has_problem(cluster.status().findings));
 }
 
 TEST_CASE("a new broker does not start with the dynamic settings of an earlier one") {
   Installed cluster;
-  cluster.set(Role::kBroker, "log.retention.ms", "5");
-  REQUIRE(cluster.apply() == "");
   SUBCASE("while ZooKeeper runs, nothing changes") {
     cluster.grow(4, 3);
     cluster.hosts["h4"].servers.at(Role::kBroker).overrides["log.retention.ms"] = "5";
     cluster.take_events();
     CHECK(has_problem(plan_cluster(*cluster.connect(cluster.spec), false).value().findings));
-    CHECK(cluster.apply().contains("earlier broker 4, which would override cluster.toml: log.retention.ms=5"));
+    CHECK(cluster.apply().contains("h4 broker: the dynamic setting log.retention.ms=5 of an earlier broker"));
     CHECK(cluster.events() == "");
   }
   SUBCASE("after destroy, only ZooKeeper starts") {
+    cluster.server("h1", Role::kBroker).overrides["log.retention.ms"] = "5";
     REQUIRE(cluster.destroy(false) == "");
     cluster.set(Role::kBroker, "log.retention.ms", "6");
     cluster.take_events();
-    CHECK(cluster.apply().contains("earlier broker 1,"));
+    CHECK(cluster.apply().contains("of an earlier broker"));
     CHECK(!cluster.events("start").contains("broker"));
   }
 
-  // The advice: with the same value in the file, the setting is kz's own again.
-  for (const char* value : {"5", "6"}) {
-    cluster.set(Role::kBroker, "log.retention.ms", value);
-    CHECK(cluster.apply() == "");
-  }
-  for (auto& [name, host] : cluster.hosts)
-    CHECK(host.servers.at(Role::kBroker).overrides.at("log.retention.ms") == "6");
+  cluster.set(Role::kBroker, "log.retention.ms", "5");
+  CHECK(cluster.apply() == "");
 }
 
 TEST_CASE("status reports drift, an unfinished run and a host that is down") {
@@ -706,14 +679,6 @@ TEST_CASE("killed at any request, the same command finishes the job safely" * do
           REQUIRE(cluster.matches_spec());
         });
   }
-  SUBCASE("live change") {
-    const auto change = [](Installed& cluster) { cluster.set(Role::kBroker, "message.max.bytes", "5000"); };
-    for_each_kill_point(3, 1, change, apply, [](Installed& cluster) {
-      REQUIRE(cluster.events("restart") == "");
-      REQUIRE(cluster.server("h2", Role::kBroker).overrides == Settings{{"message.max.bytes", "5000"}});
-      REQUIRE(cluster.matches_spec());
-    });
-  }
   SUBCASE("rollback") {
     const auto change = [](Installed& cluster) {
       cluster.set(Role::kBroker, kStaticKey, "1");
@@ -724,31 +689,6 @@ TEST_CASE("killed at any request, the same command finishes the job safely" * do
         [](Installed& cluster) {
           require_each_restarted_once(cluster, 3);
           REQUIRE(cluster.started_value("h1", Role::kBroker, kStaticKey) == "");
-        });
-  }
-  SUBCASE("rollback of a live change after a restart") {
-    const auto change = [](Installed& cluster) {
-      cluster.set(Role::kBroker, "log.retention.ms", "5");
-      REQUIRE(cluster.apply() == "");
-      REQUIRE(cluster.restart({.role = Role::kBroker}) == "");
-    };
-    for_each_kill_point(
-        2, 1, change, [](Installed& cluster) { return cluster.rollback(); },
-        [](Installed& cluster) {
-          for (const char* host : {"h1", "h2"}) REQUIRE(cluster.server(host, Role::kBroker).overrides.empty());
-        });
-  }
-  SUBCASE("rollback of a live change on a stopped broker") {
-    const auto change = [](Installed& cluster) {
-      cluster.set(Role::kBroker, "log.retention.ms", "5");
-      REQUIRE(cluster.apply() == "");
-      cluster.server("h2", Role::kBroker).overrides["message.max.bytes"] = "7";  // someone else's
-      cluster.server("h2", Role::kBroker).started.reset();
-    };
-    for_each_kill_point(
-        2, 1, change, [](Installed& cluster) { return cluster.rollback(); },
-        [](Installed& cluster) {
-          REQUIRE(cluster.server("h2", Role::kBroker).overrides == Settings{{"message.max.bytes", "7"}});
         });
   }
   SUBCASE("restart") {

@@ -1,5 +1,6 @@
 // The planner, against a model of the hosts that can stop after any step of a run.
 #include <doctest/doctest.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <boost/json.hpp>
@@ -41,22 +42,11 @@ struct ModelCluster {
   bool apply(int steps = 1000) { return run(plan(), false, steps); }
   bool roll_back(int steps = 1000) { return run(rollback_plan(), true, steps); }
 
-  // Like a real run, it sets the overrides before a live change and after a restart. Returns false if it was cut short.
+  // Returns false if it was cut short.
   bool run(const Plan& changes, bool undo, int steps) {
     for (const ServerChange& change : changes.changes) {
-      const bool live = change.kind == ChangeKind::kLive;
-      for (const bool selects : {!live, live}) {
-        if (steps-- == 0) return false;
-        if (selects) {
-          select(change, undo);
-        } else if (change.server.role == Role::kBroker) {
-          Settings& overrides = broker(change.server.host).broker_overrides;
-          for (const auto& [key, value] : change.overrides) {
-            overrides.erase(key);
-            if (value) overrides[key] = *value;
-          }
-        }
-      }
+      if (steps-- == 0) return false;
+      select(change, undo);
     }
     return true;
   }
@@ -67,7 +57,8 @@ struct ModelCluster {
       state.previous = undo ? std::nullopt : state.current;
       state.current = change.target;
     }
-    if (change.kind != ChangeKind::kLive) state.started = state.current;
+    state.started = state.current;
+    if (change.server.role == Role::kBroker) broker(change.server.host);
   }
   Settings settings_in_use(const std::string& host) {
     Settings out = broker(host).broker_overrides;
@@ -95,22 +86,13 @@ TEST_CASE("the first plan installs ZooKeeper and then the brokers, and the secon
   CHECK(plan_text(cluster.plan()) == "d broker: install kz 1.0 (11111111)\nPlan: 1 to install.\n");
 }
 
-TEST_CASE("a setting changes live only if the running broker takes it") {
+TEST_CASE("every change of a setting is a restart") {
   struct Case {
     const char *before, *after, *expected;
   };
   const Case cases[] = {
-      {"", "log.retention.ms = 5", "change live\n  log.retention.ms: (not set) -> 5\n"},
-      {"log.retention.ms = 5", "log.retention.ms = 6", "change live\n  log.retention.ms: 5 -> 6\n"},
+      {"", "log.retention.ms = 5", "restart\n  log.retention.ms: (not set) -> 5\n"},
       {"log.retention.ms = 5", "", "restart\n  log.retention.ms: 5 -> (not set)\n"},
-      {"", "log.retention.hours = 5", "restart"},
-      {"", "log.retention.ms = 5\nnum.partitions = 2", "restart"},
-      {"", "num.io.threads = 9", "restart"},
-      {"", "num.network.threads = 4", "restart"},
-      {"", "num.replica.fetchers = 2", "change live"},
-      {"", "num.replica.fetchers = 3", "restart"},
-      {"", "listener.name.plaintext.max.connections = 9", "change live"},
-      {"", "log.retention.ms = '${env:KEEP}'", "restart"},
       {"ssl.key.password = 'old'", "ssl.key.password = 'new'", "restart\n  ssl.key.password: *** -> ***\n"},
   };
   for (const Case& c : cases) {
@@ -179,43 +161,57 @@ TEST_CASE("a new binary restarts every server") {
   CHECK(boost::json::serialize(plan_json(plan))
             .starts_with(
                 R"x({"changes":[{"host":"a","role":"zookeeper","action":"restart","differences":[{"key":"binary",)x"
-                R"x("from":"kz 1.0 (11111111)","to":"kz 1.1 (22222222)","live":false}]})x"));
+                R"x("from":"kz 1.0 (11111111)","to":"kz 1.1 (22222222)"}]})x"));
   cluster.facts.hosts.erase("b");
   CHECK(!wanted_releases(cluster.spec, cluster.facts).value().contains({"b", Role::kBroker}));
 }
 
-TEST_CASE("a stopped broker is started, and loses the override that would hide its new file") {
-  ModelCluster cluster(three_hosts());
-  cluster.edit(with_kafka("log.retention.ms = 5"));
-  cluster.apply();
-  cluster.facts.kafka.reset();
-  CHECK(cluster.plan().changes.empty());
-  cluster.server({"a", Role::kBroker}).started.reset();
-  cluster.edit(with_kafka("log.retention.ms = 6"));
-  const Plan plan = cluster.plan();
-  CHECK(plan.changes.at(0).kind == ChangeKind::kStart);
-  CHECK(plan.changes.at(0).overrides.at("log.retention.ms") == std::nullopt);
-  CHECK(plan.changes.at(1).kind == ChangeKind::kRestart);  // it does not respond to a live change
+TEST_CASE("a dynamic setting that hides a key is named, and blocks a change of that key") {
+  struct Case {
+    const char *before, *after, *key, *value, *expected;
+  };
+  const Case cases[] = {
+      {"log.retention.ms = 5", "log.retention.ms = 5", "log.retention.ms", "7", "warning"},
+      {"log.retention.ms = 5", "log.retention.ms = 5", "log.retention.ms", "5", "warning"},
+      {"log.retention.ms = 5", "log.retention.ms = 5\nnum.partitions = 2", "log.retention.ms", "7", "warning"},
+      {"log.retention.ms = 5", "log.retention.ms = 7", "log.retention.ms", "7", "warning"},
+      {"", "log.cleanup.policy = 'compact, delete'", "log.cleanup.policy", "compact,delete", "warning"},
+      {"log.retention.ms = 5", "log.retention.ms = 6", "log.retention.ms", "5", "problem"},
+      {"log.retention.ms = 5", "", "log.retention.ms", "5", "problem"},
+      {"", "log.retention.ms = 6", "log.retention.ms", "5", "problem"},
+      {"log.retention.hours = 1", "log.retention.hours = 2", "log.retention.ms", "5", "problem"},
+      {"", "max.connections = 9", "listener.name.plaintext.max.connections", "5", "problem"},
+  };
+  for (const Case& c : cases) {
+    for (const bool of_all : {false, true}) {
+      INFO(std::string(c.before), " to ", std::string(c.after));
+      ModelCluster cluster(with_kafka(c.before));
+      cluster.edit(with_kafka(c.after));
+      cluster.broker("a").broker_overrides["leader.replication.throttled.rate"] = "1";
+      (of_all ? cluster.broker("a").cluster_overrides : cluster.broker("a").broker_overrides)[c.key] = c.value;
+
+      const cmd::Findings findings = cluster.plan().findings;
+      REQUIRE(findings.size() == 1);
+      CHECK(finding_lines(findings).starts_with(c.expected));
+      CHECK(findings[0].remedy.ends_with(
+          fmt::format("{} --delete-config {}`", of_all ? "--entity-default" : "--entity-name 1", c.key)));
+    }
+  }
 }
 
-TEST_CASE("someone else's dynamic setting is named and left alone") {
-  ModelCluster cluster(with_kafka("message.max.bytes = 100\nlog.retention.hours = 1"));
-  cluster.broker("a").broker_overrides = {{"message.max.bytes", "7"}, {"leader.replication.throttled.rate", "1"}};
-  cluster.broker("b").cluster_overrides = {{"log.retention.ms", "8"}};
-  CHECK(cluster.plan().changes.empty());
-  CHECK(cluster.plan().findings.size() == 2);
-  const std::string findings = finding_lines(cluster.plan().findings);
-  CHECK_CONTAINS_TEXT(
-      findings,
-      "warning a broker: message.max.bytes=100 has no effect, because the dynamic setting message.max.bytes=7");
-  CHECK_CONTAINS_TEXT(findings, "--entity-default --delete-config log.retention.ms");
-  cluster.edit(with_kafka("message.max.bytes = 200\nlog.retention.hours = 1"));
+TEST_CASE("a setting that 0.4.0 has changed live is deleted only after a restart") {
+  ModelCluster cluster(with_kafka("log.retention.ms = 5"));
+  ServerFacts& server = cluster.server({"a", Role::kBroker});
+  const Release with_short_retention = *server.started;
+  cluster.edit(with_kafka("log.retention.ms = 999"));
   cluster.apply();
-  CHECK(cluster.plan().changes.empty());
-  CHECK(cluster.settings_in_use("a").at("message.max.bytes") == "7");
-  cluster.broker("a").broker_overrides.clear();
-  CHECK(plan_text(cluster.plan()) ==
-        "a broker: change live\n  message.max.bytes: 100 -> 200\nPlan: 1 to change live.\n");
+  server.started = with_short_retention;
+  cluster.broker("a").broker_overrides["log.retention.ms"] = "999";
+
+  CHECK_CONTAINS_TEXT(finding_lines(cluster.plan().findings), "; without it, the broker uses log.retention.ms=5 until");
+  CHECK(plan_text(cluster.plan()) == "a broker: restart\n  log.retention.ms: 5 -> 999\nPlan: 1 to restart.\n");
+  cluster.apply();
+  CHECK_CONTAINS_TEXT(finding_lines(cluster.plan().findings), "cluster.toml; delete it with `kz configs");
 }
 
 TEST_CASE("the plan names the dynamic settings that the file does not have") {
@@ -225,20 +221,6 @@ TEST_CASE("the plan names the dynamic settings that the file does not have") {
   CHECK_CONTAINS_TEXT(finding_lines(cluster.plan().findings),
                       "note a broker: it also uses dynamic settings that are not in cluster.toml: log.retention.ms, "
                       "message.max.bytes;");
-}
-
-TEST_CASE("a live setting that the broker reports in another spelling still follows the file") {
-  const std::string key = "log.cleanup.policy";
-  ModelCluster cluster(three_hosts());
-  cluster.edit(with_kafka(key + " = 'compact, delete'"));
-  cluster.apply();
-  for (const char* host : {"a", "b", "c"}) cluster.broker(host).broker_overrides.at(key) = "compact,delete";
-  CHECK(cluster.plan().changes.empty());
-  CHECK(finding_lines(cluster.plan().findings) == "");
-  CHECK(cluster.rollback_plan().changes.at(0).overrides.contains(key));
-  cluster.edit(with_kafka(key + " = 'compact'"));
-  cluster.apply();
-  CHECK(cluster.settings_in_use("a").at(key) == "compact");
 }
 
 TEST_CASE("a hand edit is shown, and overwritten only on request") {
