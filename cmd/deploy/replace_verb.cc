@@ -11,6 +11,7 @@
 #include "cmd/deploy/operations/ensemble.h"
 #include "cmd/deploy/operations/remove_host.h"
 #include "cmd/deploy/operations/survey.h"
+#include "cmd/deploy/planning/change_checks.h"
 #include "cmd/deploy/planning/identity.h"
 #include "cmd/deploy/planning/preflight.h"
 #include "cmd/deploy/planning/spec_rules.h"
@@ -152,7 +153,12 @@ class HostReplacement {
       return failure(fmt::format("{} has no {}-id, so it cannot replace {}", new_, role_name(role), old_),
                      "add the key to its table, or use `kz deploy remove`");
     }
-    return {};
+
+    // The phases would find these problems only after the replicas have moved.
+    KZ_TRY(const Targets targets, wanted_releases(deployment.spec(), facts));
+    cmd::Findings findings;
+    check_zookeeper_addresses(deployment.spec(), facts, targets, old_, findings);
+    return reject_only_problems(call_.frontend, findings);
   }
 
   // Checks, asks, and adds the new host to the file.

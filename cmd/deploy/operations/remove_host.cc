@@ -12,6 +12,7 @@
 #include "cmd/deploy/operations/lifecycle.h"
 #include "cmd/deploy/operations/records.h"
 #include "cmd/deploy/operations/survey.h"
+#include "cmd/deploy/planning/change_checks.h"
 #include "cmd/deploy/planning/identity.h"
 #include "cmd/deploy/planning/preflight.h"
 #include "cmd/deploy/planning/topology.h"
@@ -161,7 +162,8 @@ class HostRemoval {
     }
 
     if (removes(Role::kZooKeeper)) {
-      KZ_TRY(const Plan plan, plan_without_zookeeper());
+      KZ_TRY(Plan plan, plan_without_zookeeper());
+      check_zookeeper_addresses(deployment_.spec(), facts_, {}, host_.name, plan.findings);
       frontend_.print(name(Role::kZooKeeper) + ": remove it from the ensemble");
       if (!plan.changes.empty()) frontend_.print(plan_text(plan));
       KZ_RETURN_IF_ERROR(reject_problems(frontend_, plan.findings));

@@ -174,7 +174,78 @@ void check_port_change(const ClusterSpec& spec, const HostSpec& host, const Serv
   }
 }
 
+// The names and addresses under which brokers may know a host: the present ones, and those of earlier releases.
+std::set<std::string> names_of_zookeeper_host(const HostSpec& host, const HostFacts& facts) {
+  std::set<std::string> names(facts.local_addresses.begin(), facts.local_addresses.end());
+  names.insert(host.address);
+  for (const std::optional<Release>& release :
+       {facts.zookeeper.started, facts.zookeeper.current, facts.zookeeper.previous}) {
+    const Settings settings = release_settings(release.value_or(Release()));
+    names.insert(setting_or(settings, "clientPortAddress"));
+    const zk::QuorumConfig ensemble = ensemble_in(settings);
+    if (const auto own = ensemble.servers.find(host.zookeeper->id); own != ensemble.servers.end())
+      names.insert(own->second.addresses.front().quorum.host);
+  }
+  return names;
+}
+
+// Whether the host's ZooKeeper server, with this release, listens on an address of the broker's zookeeper.connect.
+bool serves_broker(const HostSpec& host, const HostFacts& facts, const Release& release, const Release& broker) {
+  const Settings settings = release_settings(release);
+  const std::string connect = setting_or(release_settings(broker), "zookeeper.connect");
+  const auto resolves_to = [&facts](const std::string& name, const std::string& ip) {
+    return facts.resolved.contains(name) && std::ranges::count(facts.resolved.at(name), ip) > 0;
+  };
+  for (const std::string& text : comma_list(connect.substr(0, connect.find('/')))) {
+    const HostPort address = parse_host_port(text).value_or(HostPort());
+    for (const std::string key : {"clientPort", "secureClientPort"}) {
+      if (setting_or(settings, key) != std::to_string(address.port)) continue;
+      const std::string bound = setting_or(settings, key + "Address");
+      if (is_wildcard_address(bound) ? names_of_zookeeper_host(host, facts).contains(address.host)
+                                     : bound == address.host || resolves_to(address.host, bound))
+        return true;
+    }
+  }
+  return false;
+}
+
 }  // namespace
+
+void check_zookeeper_addresses(const ClusterSpec& spec, const ClusterFacts& facts,
+                               const std::map<ServerName, Release>& targets, const std::string& leaving,
+                               cmd::Findings& out) {
+  std::vector<std::string> stranded;
+  for (const auto& [name, broker_host] : facts.hosts) {
+    if (!broker_host.broker.running()) continue;
+    bool served_now = false, served_later = false;
+    for (const HostSpec* host : hosts_with(spec, Role::kZooKeeper)) {
+      const auto found = facts.hosts.find(host->name);
+      if (found == facts.hosts.end() || !found->second.zookeeper.current) continue;
+      const ServerFacts& server = found->second.zookeeper;
+      const auto serves = [&, &broker = *broker_host.broker.started](const Release& release) {
+        return serves_broker(*host, found->second, release, broker);
+      };
+      const auto target = targets.find({host->name, Role::kZooKeeper});
+      served_now |= serves(server.started.value_or(*server.current));
+      served_later |= host->name != leaving && serves(target != targets.end() ? target->second : *server.current);
+    }
+    if (served_now && !served_later) stranded.push_back(name);
+  }
+
+  if (stranded.empty()) return;
+  out.push_back(
+      {cmd::Level::kProblem, "ZooKeeper",
+       fmt::format(
+           "no address that the running broker on {} knows would work again, so acknowledged records could be lost",
+           fmt::join(stranded, " and on ")),
+       leaving.empty()
+           ? "run `kz deploy stop`, and then this command again. In an ensemble of several servers, you can instead "
+             "change one at a time, with `kz deploy apply` after each"
+           : fmt::format(
+                 "with the new ZooKeeper server in cluster.toml, run `kz deploy apply --accept-outage`, and then "
+                 "`kz deploy remove {} --accept-outage`",
+                 leaving)});
+}
 
 void check_membership(const ClusterSpec& spec, const ClusterFacts& facts, cmd::Findings& out) {
   if (facts.kafka && !spec.cluster_id.empty() && facts.kafka->cluster_id != spec.cluster_id) {

@@ -12,4 +12,10 @@ void check_membership(const ClusterSpec& spec, const ClusterFacts& facts, cmd::F
 void check_target(const ClusterSpec& spec, const HostSpec& host, const ServerFacts& server, const Release& target,
                   cmd::Findings& out);
 
+// Reports the running brokers that can reach a ZooKeeper server now, but none after the change. Such a broker keeps
+// leading without a session, and loses those records later. `leaving` names a host whose ZooKeeper server is removed.
+void check_zookeeper_addresses(const ClusterSpec& spec, const ClusterFacts& facts,
+                               const std::map<ServerName, Release>& targets, const std::string& leaving,
+                               cmd::Findings& out);
+
 }  // namespace kz::deploy

@@ -131,6 +131,7 @@ std::vector<Difference> release_differences(const Release& from, const Release& 
 Plan plan_changes(const ClusterSpec& spec, const ClusterFacts& facts, const Targets& targets, bool overwrite_edits) {
   Plan plan;
   check_membership(spec, facts, plan.findings);
+  check_zookeeper_addresses(spec, facts, targets, "", plan.findings);
   for (const Role role : kRoles) {
     for (const HostSpec* host : hosts_with(spec, role)) {
       const auto target = targets.find({host->name, role});

@@ -318,6 +318,31 @@ def test_a_host_that_cannot_be_locked_is_removed_and_an_earlier_backup_is_restor
     shutil.rmtree(tmp_path / "hosts")
 
 
+def test_the_only_zookeeper_moves_only_in_ways_that_keep_the_brokers_connected(kz, tmp_path):
+    def follow(rejected):
+        assert "no address that the running broker" in output(rejected)
+        [remedy] = [line for line in output(rejected).splitlines() if "`kz deploy" in line]
+        for command in re.findall(r"`kz deploy ([^`]*)`", remedy):
+            cluster.deploy(*command.split(), "--yes")
+
+    with running(kz, tmp_path, 1) as cluster:
+        cluster.create_topic("t")
+        cluster.tool("console-producer", "--topic", "t", *PATIENT_PRODUCER, input="\n".join(RECORDS))
+        cluster.deploy("stop", "--role", "zookeeper", "--accept-outage", "--yes")
+        cluster.file.write_text(
+            re.sub(r"(?m)^(zookeeper-port = ).*", rf"\g<1>{kzlib.free_port()}", cluster.file.read_text())
+        )
+        follow(cluster.deploy("apply", "--yes", "--accept-outage", check=1))
+
+        cluster.add_host(2)
+        pids = cluster.pids(check=1)
+        rejected = cluster.deploy("replace", "node1", "node2", "--yes", "--accept-outage", check=1)
+        assert not cluster.restarted_since(pids, check=1)
+        follow(rejected)
+        assert {host for host, _ in cluster.pids()} == {"node2"}
+        cluster.assert_records()
+
+
 def test_a_live_host_is_replaced(kz, tmp_path):
     with running(kz, tmp_path, 3) as cluster:
         cluster.create_topic("t", "--partitions", 3)

@@ -247,6 +247,39 @@ TEST_CASE("only a stopped server can change the port through which it is observe
   }
 }
 
+TEST_CASE("a running broker keeps a ZooKeeper address that works") {
+  const auto bound = [](int count, const char* network) {
+    std::string text = three_hosts();
+    for (int id = 1; id <= count; ++id) {
+      const std::string key = fmt::format("zookeeper-id = {}\n", id);
+      text.insert(text.find(key), fmt::format("zookeeper.clientPortAddress = '{}.{}'\n", network, id));
+    }
+    return text;
+  };
+  const auto is_rejected = [](const std::string& before, const std::string& after) {
+    ModelCluster cluster(before);
+    cluster.edit(after);
+    return finding_lines(cluster.plan().findings)
+        .contains("problem ZooKeeper: no address that the running broker on a and");
+  };
+  const std::string tls = "zookeeper.secureClientPort = 2281\nkafka.zookeeper.ssl.client.enable = true";
+  CHECK(is_rejected(three_hosts(), bound(3, "10.2.0")));
+  CHECK(is_rejected(bound(3, "10.2.0"), bound(3, "10.3.0")));
+  CHECK(is_rejected(three_hosts(), three_hosts("defaults.zookeeper-port = 2182")));
+  CHECK(is_rejected(three_hosts(tls), three_hosts()));
+  CHECK(!is_rejected(three_hosts(), three_hosts(tls)));
+  CHECK(!is_rejected(three_hosts(), bound(2, "10.2.0")));
+  CHECK(!is_rejected(three_hosts(), bound(3, "10.0.0")));  // the names of the hosts resolve to these
+  CHECK(!is_rejected(bound(3, "10.2.0"), three_hosts()));
+
+  ModelCluster cluster(bound(3, "10.2.0"));
+  cluster.edit(three_hosts());
+  cluster.apply();
+  CHECK_CONTAINS_TEXT(finding_lines(cluster.rollback_plan().findings), "no address");
+  for (const char* host : {"a", "b", "c"}) cluster.server({host, Role::kBroker}).started.reset();
+  CHECK(finding_lines(cluster.rollback_plan().findings) == "");
+}
+
 TEST_CASE("the ports between ZooKeeper servers change only while the whole ensemble is stopped") {
   const std::pair<std::string, std::string> cases[] = {
       {three_hosts("defaults.election-port = 3999"),
