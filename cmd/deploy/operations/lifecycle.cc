@@ -234,17 +234,19 @@ Fallible<void> stop_servers(Deployment& deployment, const std::string& lock_owne
   const bool spared = spare_zookeeper && !zookeepers.empty();
   if (spare_zookeeper) zookeepers.clear();
 
-  // If some brokers keep running, they must be able to do without the servers that stop. Registered brokers that the
-  // file does not list count as running, and so do those on unreachable hosts that are not selected.
-  const auto may_remain = [&](const HostSpec* host) {
-    const ServerFacts* found = server_facts(facts, {host->name, Role::kBroker});
-    return (found == nullptr || found->running()) &&
-           (!selection.has_host(host->name) || selection.role == Role::kZooKeeper);
+  // The servers that keep running must be able to do without those that stop. Registered brokers that the file does not
+  // list count as running, and so do the servers on unreachable hosts that are not selected.
+  const auto some_remain = [&](Role role) {
+    return std::ranges::any_of(hosts_with(spec, role), [&](const HostSpec* host) {
+      const ServerFacts* found = server_facts(facts, {host->name, role});
+      return (found == nullptr || found->running()) &&
+             (!selection.has_host(host->name) || selection.role.value_or(role) != role);
+    });
   };
-  const bool brokers_remain =
-      std::ranges::any_of(hosts_with(spec, Role::kBroker), may_remain) || !unlisted_broker_ids(spec, facts).empty();
+  const bool brokers_remain = some_remain(Role::kBroker) || !unlisted_broker_ids(spec, facts).empty();
   const Outage accepted = options.accept_outage || !brokers_remain ? Outage::kAny : Outage::kNone;
-  KZ_RETURN_IF_ERROR(require_safe_stop(deployment, zookeepers, Role::kZooKeeper, accepted, 0));
+  const Outage of_zookeeper = !options.accept_outage && some_remain(Role::kZooKeeper) ? Outage::kNone : accepted;
+  KZ_RETURN_IF_ERROR(require_safe_stop(deployment, zookeepers, Role::kZooKeeper, of_zookeeper, 0));
   KZ_RETURN_IF_ERROR(require_safe_stop(deployment, brokers, Role::kBroker, accepted, 0));
 
   const int64_t count = std::ssize(brokers) + std::ssize(zookeepers);
@@ -266,7 +268,7 @@ Fallible<void> stop_servers(Deployment& deployment, const std::string& lock_owne
   if (!zookeepers.empty()) KZ_RETURN_IF_ERROR(check_interrupt(frontend));
   if (!spare_zookeeper)
     KZ_RETURN_IF_ERROR(cancel_automatic_starts(deployment, facts, selection, Role::kZooKeeper, options));
-  KZ_RETURN_IF_ERROR(stop_hosts(deployment, zookeepers, Role::kZooKeeper, accepted, options));
+  KZ_RETURN_IF_ERROR(stop_hosts(deployment, zookeepers, Role::kZooKeeper, of_zookeeper, options));
 
   // The reachable servers have stopped, but the command still fails if a host was unreachable.
   Fallible<void> all = deployment.require_all_hosts();

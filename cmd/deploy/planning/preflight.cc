@@ -218,9 +218,12 @@ void check_stored_cluster_ids(const ClusterSpec& spec, const ClusterFacts& facts
 cmd::Findings check_empty_quorum(const ClusterSpec& spec, const ClusterFacts& facts) {
   const std::vector<StoredDir> dirs = stored_dirs(spec, facts, Role::kZooKeeper);
   const auto survivor = std::ranges::find_if(dirs, [](const StoredDir& stored) { return stored.dir->has_data; });
-  // Before the cluster has an id, the empty voters are those that the first `apply` has not started yet. The loss of
-  // all data has its own finding.
-  if (spec.cluster_id.empty() || (survivor == dirs.end() && sees_whole_ensemble(spec, facts))) return {};
+  // Until the first `apply` has finished, the empty voters are those that it has not started yet. The loss of all data
+  // has its own finding.
+  const bool has_run = !spec.cluster_id.empty() || std::ranges::any_of(facts.hosts, [](const auto& entry) {
+    return !entry.second.record.hosts_with_data.empty();
+  });
+  if (!has_run || (survivor == dirs.end() && sees_whole_ensemble(spec, facts))) return {};
 
   // New voters join one at a time, so they do not count until a survivor lists them.
   const bool lists_voters = survivor != dirs.end() && survivor->server->current;

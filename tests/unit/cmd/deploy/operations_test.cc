@@ -14,6 +14,7 @@
 #include "cmd/deploy/operations/status.h"
 #include "cmd/deploy/operations/steps.h"
 #include "cmd/deploy/operations/survey.h"
+#include "cmd/deploy/planning/preflight.h"
 #include "cmd/deploy/planning/render.h"
 #include "cmd/deploy/planning/topology.h"
 #include "tests/unit/cmd/deploy/fake_cluster.h"
@@ -193,6 +194,23 @@ TEST_CASE("a ZooKeeper server stops only if the others are a quorum") {
   CHECK(cluster.restart({.hosts = {"h2"}, .role = Role::kZooKeeper}).contains("no quorum"));
   CHECK(cluster.stop({.hosts = {"h2"}, .role = Role::kZooKeeper}).contains("would lose its quorum"));
   CHECK(cluster.events() == "");
+}
+
+TEST_CASE("a cluster without brokers keeps its quorum and its data") {
+  Installed cluster;
+  cluster.spec.cluster_id.clear();
+  for (HostSpec& host : cluster.spec.hosts) {
+    host.broker.reset();
+    cluster.server(host.name, Role::kBroker) = {};
+  }
+  cluster.server("h3", Role::kZooKeeper).started.reset();
+  CHECK(cluster.stop({.hosts = {"h2"}}).contains("would lose its quorum"));
+  CHECK(cluster.events() == "");
+  CHECK(cluster.stop() == "");
+
+  cluster.has_disks = cluster.hosts["h1"].disks.at(Role::kZooKeeper).has_data = true;
+  const ClusterFacts facts = gather_facts(*cluster.connect(cluster.spec)).value();
+  CHECK(has_problem(check_empty_quorum(cluster.spec, facts)));
 }
 
 TEST_CASE("a ZooKeeper server that is running but not in sync does not count toward the quorum") {
