@@ -63,8 +63,7 @@ bool is_data_file(Role role, std::string_view name) {
   }
   const std::optional<Offset> offset = storage::offset_of_file(name);
   return (offset && name.starts_with(storage::segment_file_name(*offset, "."))) ||
-         name == storage::kEpochCheckpointName || name == storage::kPartitionMetadataName ||
-         name == "moving";  // a marker that kz 0.2.0 may have left
+         name == storage::kEpochCheckpointName || name == storage::kPartitionMetadataName;
 }
 
 bool is_owner_file(std::string_view name) {

@@ -136,7 +136,7 @@ Fallible<void> delete_data_of(const LocalServer& server, const std::string& clus
 }
 
 Fallible<void> remove_unit(const LocalServer& server, ChangeTracker& changes) {
-  if (!path_exists(unit_path(server))) return {};
+  if (!path_exists(unit_path(server)) || !check_unit_is_own(server)) return {};
   const std::unique_ptr<Service> service = make_systemd_service(server, Release());
   KZ_RETURN_IF_ERROR(service->stop(false));  // cancels an automatic restart
   KZ_RETURN_IF_ERROR(service->disable());

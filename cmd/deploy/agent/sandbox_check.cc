@@ -136,6 +136,9 @@ Fallible<cmd::Findings> check_sandbox(const LocalServer& server, const Release& 
   constexpr size_t kFindingsMax = 5;
   cmd::Findings findings;
   if (release.unit.empty() || ::geteuid() != 0 || !systemd_is_running()) return findings;
+  if (const Fallible<void> own = check_unit_is_own(server); !own)
+    return cmd::Findings{{cmd::Level::kProblem, "", own.error().what(), own.error().remedy}};
+
   // A user who has yet to be created will have the permissions of `nobody`.
   Fallible<Account> account = find_account(release.user);
   if (!account) account = find_account("nobody");

@@ -12,6 +12,8 @@
 #include <vector>
 
 #include "cmd/deploy/agent/release_store.h"
+#include "cmd/deploy/agent/systemd.h"
+#include "cmd/deploy/planning/topology.h"
 #include "cmd/deploy/system/files.h"
 #include "core/base/result.h"
 
@@ -102,6 +104,9 @@ class StepRunner {
   Fallible<void> switch_to(const Selection& selection, bool starts) {
     Service* selected = nullptr;
     if (std::optional<Release> release = store_.load(selection.links.current)) {
+      // A unit that was edited by hand is replaced only for a new release, for which the operator has agreed to that.
+      const std::string edited = setting_value(store_.edited_files(), unit_path(server_)).value_or("");
+      if (request_.release_id.empty() && !edited.empty()) release->unit = edited;
       std::unique_ptr<Service> service = make_service(server_, *release);
       selected = service.get();
       std::erase_if(services_, [&](const KnownService& known) { return known.service->name() == selected->name(); });

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <signal.h>
 
+#include <algorithm>
 #include <chrono>
 #include <map>
 #include <sstream>
@@ -36,6 +37,7 @@ struct UnitStatus {
   bool restart_pending = false;
 };
 
+// A unit that does not exist is stopped. `pid` is its main process, and `detail` its status text or its result.
 Fallible<UnitStatus> query_unit(const std::string& unit) {
   KZ_TRY(UnitProperties shown,
          unit_properties(unit, "ActiveState,SubState,MainPID,Job,StatusText,Result,ExecMainStatus"));
@@ -59,71 +61,6 @@ Fallible<UnitStatus> query_unit(const std::string& unit) {
     state.phase = active == "active" || active == "reloading" ? ServicePhase::kRunning : ServicePhase::kStarting;
   }
   return status;
-}
-
-class SystemdService final : public Service {
- public:
-  SystemdService(const LocalServer& server, const Release& release)
-      : unit_(unit_name(server.cluster, server.host, server.role)), path_(unit_path(server)), text_(release.unit) {}
-
-  std::string name() const override { return unit_; }
-
-  Fallible<ServiceState> state() override {
-    KZ_TRY(ServiceState current, unit_state(unit_));
-    // ZooKeeper delays its readiness notification in the hope of a quorum, which may need servers that start later.
-    if (current.phase == ServicePhase::kStarting && current.detail.starts_with("Waiting for a quorum")) {
-      current.phase = ServicePhase::kRunning;
-    }
-    return current;
-  }
-
-  Fallible<void> enable() override {
-    KZ_RETURN_IF_ERROR(replace_link(path_, ""));  // the server may already be stopped, so a link must not be an error
-    KZ_TRY(const bool written, write_text(path_, text_));
-    if (!written) {
-      KZ_TRY(UnitProperties shown, unit_properties(unit_, "UnitFileState,NeedDaemonReload,LoadState"));
-      if (shown["UnitFileState"] == "enabled" && shown["NeedDaemonReload"] == "no" && shown["LoadState"] == "loaded") {
-        return {};
-      }
-    }
-    KZ_RETURN_IF_ERROR(systemctl({"enable", "--", unit_}));  // also reloads the units
-    (void)storage::posix_fs().sync_directory(std::string(kSystemUnitDirectory) + "/multi-user.target.wants");
-    return {};
-  }
-
-  Fallible<void> disable() override {
-    if (!path_exists(path_)) return {};
-    KZ_TRY(UnitProperties shown, unit_properties(unit_, "UnitFileState"));
-    if (shown["UnitFileState"] != "disabled") KZ_RETURN_IF_ERROR(systemctl({"disable", "--", unit_}));
-    return {};
-  }
-
-  Fallible<void> start() override { return start_unit(unit_); }
-  Fallible<void> stop(bool kill) override { return stop_unit(unit_, kill); }
-
-  Fallible<LogChunk> read_log(int32_t line_count, const std::string& cursor) override {
-    return read_journal(unit_, line_count, cursor);
-  }
-
- private:
-  const std::string unit_;
-  const std::string path_;
-  const std::string text_;
-};
-
-}  // namespace
-
-// Source: sd_booted(3).
-bool systemd_is_running() { return path_exists("/run/systemd/system"); }
-
-Fallible<std::string> systemctl(std::vector<std::string> arguments) {
-  arguments.insert(arguments.begin(), {"systemctl", "--no-ask-password"});
-  return run_checked(std::move(arguments));
-}
-
-Fallible<ServiceState> unit_state(const std::string& unit) {
-  KZ_TRY(UnitStatus status, query_unit(unit));
-  return std::move(status.state);
 }
 
 Fallible<void> start_unit(const std::string& unit) {
@@ -161,8 +98,84 @@ Fallible<LogChunk> read_journal(const std::string& unit, int32_t line_count, con
   return chunk;
 }
 
+class SystemdService final : public Service {
+ public:
+  SystemdService(const LocalServer& server, const Release& release)
+      : unit_(unit_name(server.cluster, server.host, server.role)),
+        path_(unit_path(server)),
+        text_(release.unit),
+        own_(check_unit_is_own(server)) {}
+
+  std::string name() const override { return unit_; }
+
+  Fallible<ServiceState> state() override {
+    if (!own_) return ServiceState{};
+    KZ_TRY(UnitStatus status, query_unit(unit_));
+    ServiceState& current = status.state;
+    // ZooKeeper delays its readiness notification in the hope of a quorum, which may need servers that start later.
+    if (current.phase == ServicePhase::kStarting && current.detail.starts_with("Waiting for a quorum")) {
+      current.phase = ServicePhase::kRunning;
+    }
+    return current;
+  }
+
+  Fallible<void> enable() override {
+    KZ_RETURN_IF_ERROR(own_);
+    KZ_RETURN_IF_ERROR(replace_link(path_, ""));  // the server may already be stopped, so a link must not be an error
+    KZ_TRY(const bool written, write_text(path_, text_));
+    if (!written) {
+      KZ_TRY(UnitProperties shown, unit_properties(unit_, "UnitFileState,NeedDaemonReload,LoadState"));
+      if (shown["UnitFileState"] == "enabled" && shown["NeedDaemonReload"] == "no" && shown["LoadState"] == "loaded") {
+        return {};
+      }
+    }
+    KZ_RETURN_IF_ERROR(systemctl({"enable", "--", unit_}));  // also reloads the units
+    (void)storage::posix_fs().sync_directory(std::string(kSystemUnitDirectory) + "/multi-user.target.wants");
+    return {};
+  }
+
+  Fallible<void> disable() override {
+    if (!own_ || !path_exists(path_)) return {};
+    KZ_TRY(UnitProperties shown, unit_properties(unit_, "UnitFileState"));
+    if (shown["UnitFileState"] != "disabled") KZ_RETURN_IF_ERROR(systemctl({"disable", "--", unit_}));
+    return {};
+  }
+
+  Fallible<void> start() override { return start_unit(unit_); }
+  Fallible<void> stop(bool kill) override { return own_ ? stop_unit(unit_, kill) : Fallible<void>(); }
+
+  Fallible<LogChunk> read_log(int32_t line_count, const std::string& cursor) override {
+    return read_journal(unit_, line_count, cursor);
+  }
+
+ private:
+  const std::string unit_;
+  const std::string path_;
+  const std::string text_;
+  const Fallible<void> own_;  // the unit of another installation counts as stopped, and is never touched
+};
+
+}  // namespace
+
+// Source: sd_booted(3).
+bool systemd_is_running() { return path_exists("/run/systemd/system"); }
+
+Fallible<std::string> systemctl(std::vector<std::string> arguments) {
+  arguments.insert(arguments.begin(), {"systemctl", "--no-ask-password"});
+  return run_checked(std::move(arguments));
+}
+
 std::string unit_path(const LocalServer& server) {
   return fmt::format("{}/{}", kSystemUnitDirectory, unit_name(server.cluster, server.host, server.role));
+}
+
+Fallible<void> check_unit_is_own(const LocalServer& server) {
+  const std::string text = read_text(unit_path(server)).value_or("");
+  const std::string directory = current_dir(server.host, server.role) + "/";
+  const auto follows = [&](char separator) { return text.contains(separator + directory); };
+  if (!text.contains("ExecStart=") || std::ranges::any_of(std::string_view("= \""), follows)) return {};
+  return failure(fmt::format("{} does not run the server in {}", unit_path(server), server.host.install_dir),
+                 "if it belongs to another cluster, give this one another name; otherwise stop and delete that unit");
 }
 
 std::unique_ptr<Service> make_systemd_service(const LocalServer& server, const Release& release) {

@@ -93,7 +93,8 @@ struct StageRelease {
 BOOST_DESCRIBE_STRUCT(StageRelease, (), (release))
 
 // Tries the data directories and the files of a release in a unit with the same user, sandbox and drop-ins. Reports
-// those that only the sandbox blocks. The release need not be staged, and nothing is left behind.
+// those that only the sandbox blocks, and a unit of that name that runs another installation. The release need not be
+// staged, and nothing is left behind.
 struct CheckSandbox {
   static constexpr const char* kName = "check-sandbox";
   using Response = cmd::Findings;

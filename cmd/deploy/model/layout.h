@@ -1,4 +1,4 @@
-// The files of `kz deploy` on a host, below HostSpec::install_dir. They and the owner files are its only state.
+// The files of `kz deploy` on a host, below HostSpec::install_dir. Its other state is the units and the owner files.
 //
 //   lock                     locked by the agent of the operator who is changing the cluster; contains the owner's name
 //   members.json             the names of all hosts of the last `apply`
