@@ -824,7 +824,7 @@ complete -c kz -n '__fish_seen_subcommand_from deploy' -l accept-outage -d 'Stop
 complete -c kz -n '__fish_seen_subcommand_from deploy' -l accept-older-file -d 'Apply a version of the file that a later one has replaced, or install a host that was removed'
 complete -c kz -n '__fish_seen_subcommand_from deploy' -l accept-insecure -d 'Allow a change that turns authentication, authorization or TLS off'
 complete -c kz -n '__fish_seen_subcommand_from deploy' -l new-disk -r -a '(__kz_values)' -d 'Start the servers of these hosts although their data is missing'
-complete -c kz -n '__fish_seen_subcommand_from deploy' -l overwrite-edits -d 'Replace files that were edited by hand on a host'
+complete -c kz -n '__fish_seen_subcommand_from deploy' -l overwrite-edits -d 'Replace or delete files that were edited by hand on a host'
 complete -c kz -n '__fish_seen_subcommand_from deploy' -l kill -d 'Stop servers with SIGKILL instead of a graceful shutdown'
 complete -c kz -n '__fish_seen_subcommand_from deploy' -l pause -x -a '(__kz_values)' -d 'Wait this long between two restarts'
 complete -c kz -n '__fish_seen_subcommand_from deploy' -l timeout -x -a '(__kz_values)' -d 'Give up after a server has made no progress for this long'

@@ -19,9 +19,7 @@
 namespace kz::deploy {
 namespace {
 
-ApplyOptions apply_options(const VerbCall& call) {
-  return {call.lock_owner(), call.options.has("overwrite-edits"), call.run_options()};
-}
+ApplyOptions apply_options(const VerbCall& call) { return {call.lock_owner(), call.run_options()}; }
 
 // Accepts the same rates as `kz decommission`. Returns bytes per second, or 0 for no limit.
 Fallible<int64_t> parse_drain_throttle(const std::string& rate) {

@@ -68,10 +68,10 @@ constexpr cmd::Option kDeployOptions[] = {
      .of_sub = "apply|stop|restart|rollback|remove|replace"},
     {.name = "accept-older-file",
      .help = "Apply a version of the file that a later one has replaced, or install a host that was removed.",
-     .of_sub = "apply|remove|replace|restore"},
+     .of_sub = "apply|replace|restore"},
     {.name = "accept-insecure",
      .help = "Allow a change that turns authentication, authorization or TLS off.",
-     .of_sub = "apply|rollback|remove|replace"},
+     .of_sub = "apply|rollback|replace"},
     {.name = "new-disk",
      .kind = ArgKind::kString,
      .metavar = "HOSTS",
@@ -79,8 +79,8 @@ constexpr cmd::Option kDeployOptions[] = {
      .repeatable = true,
      .of_sub = "apply|restore"},
     {.name = "overwrite-edits",
-     .help = "Replace files that were edited by hand on a host.",
-     .of_sub = "plan|apply|rollback"},
+     .help = "Replace or delete files that were edited by hand on a host.",
+     .of_sub = "plan|apply|rollback|remove|replace|restore|destroy"},
     {.name = "kill",
      .help = "Stop servers with SIGKILL instead of a graceful shutdown.",
      .of_sub = "apply|stop|restart|rollback|remove|destroy"},
@@ -228,8 +228,9 @@ const Command kDeployCommand{
     .synopsis = "VERB [-f FILE] [OPTION]... [ARGUMENT]...",
     .description =
         "Installs and operates the ZooKeeper servers and brokers that cluster.toml describes. It reaches the hosts "
-        "with your own ssh, and copies kz to them. It keeps no state besides that file, so running an interrupted "
-        "command again finishes it.\n\n"
+        "with your own ssh, and copies kz to them. Besides that file, it keeps its state on the hosts: in install-dir, "
+        "the releases and a record of the cluster, and in each data directory, a file that names its owner. Running an "
+        "interrupted command again finishes it.\n\n"
         "Servers are restarted one at a time, each only when the cluster can do without it. If one fails, it is put "
         "back as it was, and the others are left alone. Ctrl-C takes effect when the current server is back. To verify "
         "the brokers, apply creates and deletes the topic _kz_deploy_canary.",

@@ -29,6 +29,7 @@ class HostReplacement {
 
   Fallible<void> run() {
     KZ_TRY(options_, removal_options(call_));
+    options_.applies_file = true;
     KZ_TRY(ClusterSpec spec, call_.load_valid_spec());
     // Only the last phase of an earlier run can be left.
     if (host_named(spec, old_) == nullptr && host_named(spec, new_) != nullptr && was_removed(spec))
@@ -112,7 +113,7 @@ class HostReplacement {
       facts.hosts.erase(new_);
       for (auto& entry : facts.hosts) std::erase(entry.second.members, new_);
     }
-    KZ_TRY(Plan plan, wanted_plan(before, facts, false));
+    Plan plan = wanted_plan(before, facts, false);
     for (ServerChange& change : plan.changes) {
       std::erase_if(change.differences, [](const Difference& difference) {
         return difference.key.starts_with("server.") || difference.key == "zookeeper.connect";
@@ -155,8 +156,8 @@ class HostReplacement {
     }
 
     // The phases would find these problems only after the replicas have moved.
-    KZ_TRY(const Targets targets, wanted_releases(deployment.spec(), facts));
-    cmd::Findings findings;
+    const Targets targets = wanted_releases(deployment.spec(), facts);
+    cmd::Findings findings = leaving_host_findings(deployment.spec(), facts, options_);
     check_zookeeper_addresses(deployment.spec(), facts, targets, old_, findings);
     return reject_only_problems(call_.frontend, findings);
   }

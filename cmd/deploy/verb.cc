@@ -81,7 +81,8 @@ RunOptions VerbCall::run_options() const {
           .pause_ms = options.number("pause") * 1000,
           .stall_timeout_ms = options.number("timeout") * 1000,
           .accept_older_file = options.has("accept-older-file"),
-          .accept_insecure = options.has("accept-insecure")};
+          .accept_insecure = options.has("accept-insecure"),
+          .overwrite_edits = options.has("overwrite-edits")};
 }
 
 ServerFilter VerbCall::selection() const {

@@ -35,7 +35,7 @@ struct VerbCall {
   std::string command_line(const std::string& other_verb) const;
   // Such as "ana@laptop: kz deploy apply".
   std::string lock_owner() const;
-  // Applies the --accept options, --kill, --pause and --timeout.
+  // Applies the --accept options, --overwrite-edits, --kill, --pause and --timeout.
   RunOptions run_options() const;
   // Applies --host, --except and --role.
   ServerFilter selection() const;

@@ -141,6 +141,29 @@ def test_ensemble_grows_from_three_to_five(cluster):
     assert all("kafka5:2181" in value for value in cluster.setting("zookeeper.connect", (1, 2, 3, 4)))
 
 
+def test_every_verb_respects_an_edited_unit(cluster):
+    host, unit = cluster.hosts["kafka4"], "/etc/systemd/system/kz-kafka-kafka4-broker.service"
+    host.sh(f"sed -i '/^.Service./a Nice=1' {unit}; systemctl daemon-reload")
+    for verb in "restart --yes", "stop --yes", "start":
+        cluster.deploy(*verb.split(), "--host", "kafka4", "--role", "broker")
+    for verb in "apply", "remove kafka4", "destroy":
+        assert "--overwrite-edits" in cluster.deploy(*verb.split(), "--yes", check=1).output
+    assert "Nice=1" in host.sh(f"cat {unit}")
+    cluster.deploy("apply", "--yes", "--overwrite-edits")
+    assert "Nice=1" not in host.sh(f"cat {unit}")
+
+
+def test_a_cluster_with_the_same_names_leaves_the_units_alone(cluster):
+    pids = cluster.pids()
+    cluster.hosts["kafka4"].sh(f"""mkdir /srv/trial; cd /srv/trial; kz={INSTALL_DIR}/broker/current/kz
+        $kz deploy init --local 1 --port-offset 1000; sed -i s/hosts.node1/hosts.kafka4/ cluster.toml
+        $kz deploy apply --yes
+        sed -i '/^.hosts.kafka4./a service = "systemd"' cluster.toml
+        if $kz deploy apply --yes --accept-outage > out; then exit 1; fi; grep 'give this one another name' out
+        $kz deploy destroy --data --yes""")
+    assert not cluster.restarted_since(pids)
+
+
 def test_host_that_is_missing_from_the_file_is_not_removed(cluster):
     text, pids = cluster.operator.file.read_text(), cluster.pids()
     cluster.operator.edit(r"^\[hosts.kafka4\][^\[]*", "")

@@ -29,10 +29,10 @@ std::optional<typename Request::Response> accepted(std::string_view line) {
 void plan_with(const ClusterSpec& spec, HostFacts liar) {
   ClusterFacts facts{.hosts = {{"a", {}}, {"b", {}}}, .binaries = {{"a", {}}, {"b", {}}}};
   const ServerName honest{"a", Role::kBroker};
-  const std::string expected = wanted_releases(spec, facts)->at(honest).id;
+  const std::string expected = wanted_releases(spec, facts).at(honest).id;
   facts.hosts.at("b") = std::move(liar);
-  KZ_ASSERT(wanted_releases(spec, facts)->at(honest).id == expected);
-  const Plan plan = wanted_plan(spec, facts, true).value();
+  KZ_ASSERT(wanted_releases(spec, facts).at(honest).id == expected);
+  const Plan plan = wanted_plan(spec, facts, true);
   (void)plan_text(plan);
   (void)plan_changes(spec, facts, rollback_releases(spec, facts));
   (void)check_hosts(spec, facts);

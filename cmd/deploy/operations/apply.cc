@@ -30,9 +30,8 @@ void append_findings(cmd::Findings& findings, cmd::Findings more) {
   std::ranges::move(more, std::back_inserter(findings));
 }
 
-Fallible<Plan> direct_plan(const ClusterSpec& spec, const ClusterFacts& facts, bool overwrite_edits) {
-  KZ_TRY(const Targets targets, wanted_releases(spec, facts));
-  return plan_changes(spec, facts, targets, overwrite_edits);
+Plan direct_plan(const ClusterSpec& spec, const ClusterFacts& facts, bool overwrite_edits) {
+  return plan_changes(spec, facts, wanted_releases(spec, facts), overwrite_edits);
 }
 
 Fallible<ClusterFacts> gather_facts_and_binaries(Deployment& deployment) {
@@ -58,9 +57,9 @@ Fallible<void> change_members_in_steps(Deployment& deployment, const ApplyOption
   run.role_order = {Role::kZooKeeper};
 
   while (const std::optional<ClusterSpec> step = next_membership_step(deployment.spec(), facts)) {
-    KZ_TRY(Targets targets, wanted_releases(*step, facts));
+    Targets targets = wanted_releases(*step, facts);
     std::erase_if(targets, [](const auto& entry) { return entry.first.role != Role::kZooKeeper; });
-    const Plan partial = plan_changes(*step, facts, targets, options.overwrite_edits);
+    const Plan partial = plan_changes(*step, facts, targets, options.run.overwrite_edits);
     if (partial.changes.empty()) return failure("cannot change the members of the ZooKeeper ensemble one at a time");
     KZ_RETURN_IF_ERROR(reject_only_problems(deployment.frontend(), partial.findings));
     KZ_RETURN_IF_ERROR(check_outages(deployment, facts, partial, run));
@@ -68,7 +67,7 @@ Fallible<void> change_members_in_steps(Deployment& deployment, const ApplyOption
     KZ_TRY(facts, gather_facts_and_binaries(deployment));
   }
 
-  KZ_TRY(plan, direct_plan(deployment.spec(), facts, options.overwrite_edits));
+  plan = direct_plan(deployment.spec(), facts, options.run.overwrite_edits);
   return reject_only_problems(deployment.frontend(), plan.findings);
 }
 
@@ -141,7 +140,7 @@ Fallible<void> allow_retired_ids(const Deployment& deployment, const ClusterFact
 }
 
 Fallible<Plan> complete_plan(Deployment& deployment, const ClusterFacts& facts, bool overwrite_edits) {
-  KZ_TRY(Plan plan, wanted_plan(deployment.spec(), facts, overwrite_edits));
+  Plan plan = wanted_plan(deployment.spec(), facts, overwrite_edits);
   KZ_RETURN_IF_ERROR(add_certificate_plan(deployment, plan));
   add_stored_overrides(deployment, facts, plan);
   return plan;
@@ -156,6 +155,9 @@ Fallible<void> uninstall_returned_hosts(Deployment& deployment, const ApplyOptio
     if (found == facts.hosts.end()) break;
     const std::string name = found->first;
 
+    cmd::Findings edits;
+    for (const Role role : kRoles) check_unit_is_unedited({name, role}, facts, edits);
+    if (!options.run.overwrite_edits) KZ_RETURN_IF_ERROR(reject_problems(deployment.frontend(), edits));
     if (!options.run.confirmed) {
       KZ_RETURN_IF_ERROR(deployment.frontend().confirm(
           name + " was removed from the cluster. Uninstall its earlier servers, and keep their data?", ""));
@@ -188,11 +190,11 @@ Fallible<void> check_rollback_keeps_members(const ClusterFacts& facts, const Tar
 
 }  // namespace
 
-Fallible<Plan> wanted_plan(const ClusterSpec& spec, const ClusterFacts& facts, bool overwrite_edits) {
-  KZ_TRY(Plan plan, direct_plan(spec, facts, overwrite_edits));
+Plan wanted_plan(const ClusterSpec& spec, const ClusterFacts& facts, bool overwrite_edits) {
+  Plan plan = direct_plan(spec, facts, overwrite_edits);
   if (const std::optional<ClusterSpec> step = next_membership_step(spec, facts)) {
     // The planner rejects changing several voters at once, so the findings are those of the first step.
-    KZ_TRY(Plan first, direct_plan(*step, facts, overwrite_edits));
+    Plan first = direct_plan(*step, facts, overwrite_edits);
     plan.findings = std::move(first.findings);
     plan.findings.push_back({cmd::Level::kNote, "ZooKeeper",
                              "the voters change one at a time, each with a rolling restart of the ensemble", ""});
@@ -260,7 +262,7 @@ Fallible<ApplyResult> apply_cluster(Deployment& deployment, const ApplyOptions& 
   if (!may_leave_out_hosts(deployment, facts)) KZ_RETURN_IF_ERROR(deployment.require_all_hosts());
   KZ_RETURN_IF_ERROR(uninstall_returned_hosts(deployment, options, facts));
   KZ_RETURN_IF_ERROR(select_binaries(deployment, facts));
-  KZ_TRY(Plan plan, complete_plan(deployment, facts, options.overwrite_edits));
+  KZ_TRY(Plan plan, complete_plan(deployment, facts, options.run.overwrite_edits));
   // `kz deploy replace` sets only_host, to install the new host before any other server changes.
   const auto is_other = [&](const std::string& host) { return options.only_host.value_or(host) != host; };
   std::erase_if(plan.changes, [&](const ServerChange& change) { return is_other(change.server.host); });
@@ -343,7 +345,7 @@ Fallible<bool> roll_back_cluster(Deployment& deployment, const ApplyOptions& opt
   KZ_RETURN_IF_ERROR(check_rollback_keeps_members(facts, targets));
   RunOptions run = options.run;
   run.history = History::kUndo;
-  Plan plan = plan_changes(spec, facts, targets, options.overwrite_edits);
+  Plan plan = plan_changes(spec, facts, targets, options.run.overwrite_edits);
   add_stored_overrides(deployment, facts, plan);
   KZ_RETURN_IF_ERROR(confirm_plan(deployment, facts, plan, run));
   KZ_RETURN_IF_ERROR(run_plan(deployment, facts, plan, run));

@@ -11,7 +11,7 @@ namespace kz::deploy {
 
 // Returns the changes that take the cluster to the spec. The facts must have `binaries`. Hosts without facts are
 // left out.
-Fallible<Plan> wanted_plan(const ClusterSpec& spec, const ClusterFacts& facts, bool overwrite_edits);
+Plan wanted_plan(const ClusterSpec& spec, const ClusterFacts& facts, bool overwrite_edits);
 
 // Returns the findings of all checks, including a problem for each unreachable host. Changes nothing.
 Fallible<cmd::Findings> check_cluster(Deployment& deployment);
@@ -22,7 +22,6 @@ Fallible<Plan> plan_cluster(Deployment& deployment, bool overwrite_edits);
 
 struct ApplyOptions {
   std::string lock_owner{};
-  bool overwrite_edits = false;
   RunOptions run{};
   std::optional<std::string> only_host{};  // leaves the servers of the other hosts as they are, and verifies nothing
   std::string new_host{};                  // see older_file_findings()

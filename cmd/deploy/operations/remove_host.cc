@@ -12,6 +12,7 @@
 #include "cmd/deploy/operations/lifecycle.h"
 #include "cmd/deploy/operations/records.h"
 #include "cmd/deploy/operations/survey.h"
+#include "cmd/deploy/operations/zookeeper_roll.h"
 #include "cmd/deploy/planning/change_checks.h"
 #include "cmd/deploy/planning/identity.h"
 #include "cmd/deploy/planning/preflight.h"
@@ -57,6 +58,8 @@ class HostRemoval {
     if (reachable_ && removes_host()) KZ_RETURN_IF_ERROR(check_keeps_authority(deployment_, host_.name));
     KZ_RETURN_IF_ERROR(check_remaining_cluster());
     KZ_TRY(facts_, lock_and_gather_facts(deployment_, options_.lock_owner, options_.run.stall_timeout_ms));
+    KZ_RETURN_IF_ERROR(reject_problems(frontend_, leaving_host_findings(deployment_.spec(), facts_, options_)));
+    if (!options_.applies_file) KZ_RETURN_IF_ERROR(require_no_other_changes());
     KZ_RETURN_IF_ERROR(confirm());
 
     if (removes(Role::kBroker)) KZ_RETURN_IF_ERROR(remove_broker());
@@ -96,6 +99,43 @@ class HostRemoval {
     return failure(fmt::format("the cluster cannot do without {}", host_.name));
   }
 
+  // The keys that name the leaving ZooKeeper server do not count, because an interrupted removal has changed some.
+  Fallible<void> require_no_other_changes() const {
+    // A broker that was removed while its host was down is only uninstalled now. `apply` could not start it.
+    const auto is_this_broker = [this](const RemovedHost& removed) { return removed.broker_id == host_.broker->id; };
+    if (!removes(Role::kZooKeeper) && std::ranges::any_of(removed_hosts(facts_), is_this_broker)) return {};
+
+    ClusterFacts facts = facts_;
+    if (reachable_) facts.hosts.at(host_.name).returned = false;
+    cmd::Findings findings;
+    check_membership(deployment_.spec(), facts, findings);
+    KZ_RETURN_IF_ERROR(reject_only_problems(frontend_, findings));
+
+    const auto is_part_of_removal = [this](const Difference& difference) {
+      return removes(Role::kZooKeeper) &&
+             (difference.key == "zookeeper.connect" || difference.key == fmt::format("server.{}", host_.zookeeper->id));
+    };
+    for (const auto& [server, target] : wanted_releases(deployment_.spec(), facts_)) {
+      if (server.host == host_.name && removes(server.role)) continue;
+      const std::optional<Release>& current = server_facts(facts_, server)->current;
+      std::vector<Difference> pending = current ? release_differences(*current, target) : std::vector<Difference>();
+      std::erase_if(pending, is_part_of_removal);
+      if (current && pending.empty()) continue;
+
+      std::string remedy = "undo it in the file, or run `kz deploy apply` first";
+      if (!reachable_ && host_.broker) {
+        remedy += fmt::format("; if that waits for the replicas of {}, move them with `kz decommission {}`", host_.name,
+                              host_.broker->id);
+      }
+      return failure(fmt::format("`remove` only removes, but the file also has a change for {}: {}",
+                                 server_text(deployment_.spec(), server),
+                                 current ? join(pending, ", ", [](const Difference& each) { return each.key; })
+                                         : "its installation"),
+                     remedy);
+    }
+    return {};
+  }
+
   // Whether another server still counts on the one that is being removed.
   bool is_still_member() const {
     return std::ranges::any_of(hosts_with(remaining_, Role::kZooKeeper), [this](const HostSpec* other) {
@@ -105,7 +145,7 @@ class HostRemoval {
 
   // The changes that the other servers need without this host's ZooKeeper server.
   Fallible<Plan> plan_without_zookeeper() {
-    KZ_RETURN_IF_ERROR(select_binaries(deployment_, facts_));
+    if (options_.applies_file) KZ_RETURN_IF_ERROR(select_binaries(deployment_, facts_));
     // The planner must see the cluster as it will be, or it reports the server as missing from the file.
     ClusterFacts future = facts_;
     future.zookeeper.erase(host_.name);
@@ -121,20 +161,17 @@ class HostRemoval {
       std::erase_if(future.kafka->brokers, [id](const BrokerState& broker) { return broker.id == id; });
       std::erase(future.kafka->down_brokers, id);
     }
-    // The ensemble can change only one voter at a time. A step is returned if the file differs from the installed
-    // ensemble by more than that.
-    if (next_membership_step(remaining_, future)) {
-      return failure("the file adds ZooKeeper servers that are not installed yet", "run `kz deploy apply` first");
-    }
 
-    KZ_TRY(const Targets targets, wanted_releases(remaining_, future));
-    Plan plan = plan_changes(remaining_, future, targets);
+    // A server that is stopped may be broken, and gets the change from the next `apply`.
+    Targets targets = wanted_releases(remaining_, future);
+    std::erase_if(targets, [&](const auto& entry) { return !server_facts(future, entry.first)->running(); });
+    Plan plan = plan_changes(remaining_, future, targets, options_.run.overwrite_edits);
 
-    // If the leaving server is stopped, start it: the old membership needs its vote for as long as any server uses it.
-    // With a dead disk it cannot start, and the others must do without that vote.
-    const bool is_stopped = is_installed(Role::kZooKeeper) && !facts_.hosts.at(host_.name).zookeeper.running();
-    if (is_stopped && is_still_member() &&
-        unusable_dirs(host_, Role::kZooKeeper, facts_.hosts.at(host_.name)).empty()) {
+    // The leaving server is started only if its vote prevents an outage that the operator has not accepted.
+    const bool can_start = is_installed(Role::kZooKeeper) && !facts_.hosts.at(host_.name).zookeeper.running() &&
+                           unusable_dirs(host_, Role::kZooKeeper, facts_.hosts.at(host_.name)).empty();
+    if (can_start && options_.run.accepted(Role::kZooKeeper) == Outage::kNone &&
+        !zookeeper_outage(deployment_.spec(), facts_, plan).empty()) {
       plan.changes.insert(plan.changes.begin(), {.server = {host_.name, Role::kZooKeeper}, .kind = ChangeKind::kStart});
     }
     return plan;
@@ -167,15 +204,6 @@ class HostRemoval {
       frontend_.print(name(Role::kZooKeeper) + ": remove it from the ensemble");
       if (!plan.changes.empty()) frontend_.print(plan_text(plan));
       KZ_RETURN_IF_ERROR(reject_problems(frontend_, plan.findings));
-      // The restarts also apply every other change in the file, so they need the same checks as `apply`.
-      if (!options_.run.accept_older_file) {
-        KZ_RETURN_IF_ERROR(
-            reject_problems(frontend_, older_file_findings(deployment_.spec(), facts_, plan, cmd::Level::kProblem)));
-      }
-      if (!options_.run.accept_insecure) {
-        KZ_RETURN_IF_ERROR(
-            reject_problems(frontend_, security_loss_findings(remaining_, facts_, plan, cmd::Level::kProblem)));
-      }
       KZ_RETURN_IF_ERROR(check_outages(deployment_, facts_, plan, options_.run));
     }
 
@@ -270,7 +298,12 @@ class HostRemoval {
       if (role != Role::kZooKeeper || !is_installed(role)) return {};
       return stop(role);
     };
-    return run_plan(deployment_, facts_, plan, run_options);
+    Fallible<void> done = run_plan(deployment_, facts_, plan, run_options);
+    if (!done && !plan.changes.empty() && plan.changes.front().kind == ChangeKind::kStart) {
+      append_separated(done.error().remedy, "\n",
+                       fmt::format("if {} cannot start, add --accept-outage", name(Role::kZooKeeper)));
+    }
+    return done;
   }
 
   Fallible<void> uninstall() {
@@ -330,6 +363,30 @@ Fallible<void> require_other_hosts(const Deployment& deployment, const std::stri
     return std::unexpected(down);
   }
   return {};
+}
+
+cmd::Findings leaving_host_findings(const ClusterSpec& spec, const ClusterFacts& facts, const RemoveOptions& options) {
+  const HostSpec& host = *host_named(spec, options.host);
+  cmd::Findings findings;
+  for (const ServerName& server : ServerFilter{.hosts = {host.name}, .role = options.role}.servers(spec)) {
+    if (!options.run.overwrite_edits) check_unit_is_unedited(server, facts, findings);
+  }
+
+  if (facts.hosts.contains(host.name)) {
+    check_installed_ids(host, facts.hosts.at(host.name), findings);
+  } else if (host.broker && facts.kafka && std::ranges::count(facts.kafka->down_brokers, host.broker->id) == 0) {
+    // The id of a dead host shows only in the replicas that its broker has left.
+    for (const int32_t id : facts.kafka->down_brokers) {
+      const auto has_id = [id](const HostSpec* other) { return other->broker->id == id; };
+      if (std::ranges::any_of(hosts_with(spec, Role::kBroker), has_id)) continue;
+      findings.push_back(
+          {cmd::Level::kProblem, fmt::format("broker {}", id),
+           "it is down and has replicas, but no host in cluster.toml has this broker-id",
+           fmt::format("if it ran on {0}, set broker-id = {1} there; otherwise run `kz decommission {1}`", host.name,
+                       id)});
+    }
+  }
+  return findings;
 }
 
 Fallible<void> lock_for_removal(Deployment& deployment, const std::string& leaving, const std::string& lock_owner) {

@@ -28,6 +28,7 @@ struct RunOptions {
   int64_t stall_timeout_ms = kDefaultStallTimeoutMs;  // a wait fails after this long without progress
   bool accept_older_file = false;                     // see older_file_findings()
   bool accept_insecure = false;                       // see security_loss_findings()
+  bool overwrite_edits = false;                       // also replace or delete files that were edited by hand
   bool accept_quorum_loss = false;                    // like accept_outage, but only for ZooKeeper
   bool confirmed = false;                             // the operator has already been asked
   std::vector<Role> role_order{Role::kZooKeeper, Role::kBroker};

@@ -80,7 +80,7 @@ std::string unfinished_revision(const ClusterSpec& spec, const ClusterFacts& fac
 
 Fallible<Plan> drift_plan(const Deployment& deployment, ClusterFacts facts) {
   KZ_RETURN_IF_ERROR(select_binaries(deployment, facts));
-  KZ_TRY(Plan plan, wanted_plan(deployment.spec(), facts, false));
+  Plan plan = wanted_plan(deployment.spec(), facts, false);
   add_stored_overrides(deployment, facts, plan);
   return plan;
 }

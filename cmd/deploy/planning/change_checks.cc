@@ -107,10 +107,10 @@ void check_broker_identity(const HostSpec& host, const Settings& installed, cons
                            cmd::Findings& out) {
   const std::string where = server_label(host.name, Role::kBroker);
   if (const auto id = setting_value(installed, "broker.id"); id && id != setting_value(wanted, "broker.id")) {
-    out.push_back({cmd::Level::kProblem, where,
-                   fmt::format("broker-id cannot change from {} to {}", *id, host.broker->id),
-                   fmt::format("set broker-id = {}; for another id, run `kz deploy remove {}` and add the host again",
-                               *id, host.name)});
+    out.push_back(
+        {cmd::Level::kProblem, where, fmt::format("broker-id cannot change from {} to {}", *id, host.broker->id),
+         fmt::format("set broker-id = {}; for another id, then run `kz deploy remove {}` and add the host again", *id,
+                     host.name)});
   }
   const std::vector<std::string> dirs = comma_list(setting_value(wanted, "log.dirs").value_or(""));
   for (const std::string& dir : comma_list(setting_value(installed, "log.dirs").value_or(""))) {
@@ -278,6 +278,20 @@ void check_membership(const ClusterSpec& spec, const ClusterFacts& facts, cmd::F
                    fmt::format("restore its table; to remove the host, then run `kz deploy remove {}`", name)});
   }
   if (facts.kafka) check_unlisted_brokers(spec, *facts.kafka, out);
+}
+
+void check_installed_ids(const HostSpec& host, const HostFacts& facts, cmd::Findings& out) {
+  for (const Role role : kRoles) {
+    const ServerFacts& server = facts.server(role);
+    if (!host.has(role) || !server.current) continue;
+    std::string id = setting_or(release_settings(*server.current), "broker.id");
+    if (id.empty() && !server.dirs.empty() && server.dirs.front().stored_id)
+      id = std::to_string(*server.dirs.front().stored_id);
+    if (id.empty() || id == std::to_string(server_id(host, role))) continue;
+    out.push_back({cmd::Level::kProblem, server_label(host.name, role),
+                   fmt::format("the server has the id {}, but cluster.toml has {}", id, server_id(host, role)),
+                   fmt::format("set {}-id = {}", role_name(role), id)});
+  }
 }
 
 void check_target(const ClusterSpec& spec, const HostSpec& host, const ServerFacts& server, const Release& target,

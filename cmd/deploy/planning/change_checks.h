@@ -8,6 +8,9 @@ namespace kz::deploy {
 // Reports another cluster id, and the hosts and servers that belong to the cluster but are missing from the spec.
 void check_membership(const ClusterSpec& spec, const ClusterFacts& facts, cmd::Findings& out);
 
+// Reports the servers of a host that are installed with another id than the spec has.
+void check_installed_ids(const HostSpec& host, const HostFacts& facts, cmd::Findings& out);
+
 // Reports a target that would separate the server from its data, or that changes the ensemble unsafely.
 void check_target(const ClusterSpec& spec, const HostSpec& host, const ServerFacts& server, const Release& target,
                   cmd::Findings& out);

@@ -128,6 +128,15 @@ std::vector<Difference> release_differences(const Release& from, const Release& 
   return out;
 }
 
+void check_unit_is_unedited(const ServerName& name, const ClusterFacts& facts, cmd::Findings& out) {
+  if (!facts.hosts.contains(name.host)) return;
+  for (const auto& [path, text] : facts.hosts.at(name.host).server(name.role).edited) {
+    if (!path.ends_with(".service") || text.empty()) continue;
+    out.push_back({cmd::Level::kProblem, server_label(name.host, name.role), path + " was edited by hand",
+                   "copy what you want to keep, then add --overwrite-edits to delete it"});
+  }
+}
+
 Plan plan_changes(const ClusterSpec& spec, const ClusterFacts& facts, const Targets& targets, bool overwrite_edits) {
   Plan plan;
   check_membership(spec, facts, plan.findings);

@@ -10,7 +10,6 @@
 #include "cmd/checks/finding.h"
 #include "cmd/deploy/model/facts.h"
 #include "cmd/deploy/planning/certificate_plan.h"
-#include "core/base/failure.h"
 
 namespace kz::deploy {
 
@@ -19,7 +18,8 @@ using Targets = std::map<ServerName, Release>;
 
 // Renders the sealed releases of the servers on all hosts with facts. Their revision is that of an unfinished run with
 // the same releases, or else the next one. A server whose release would not change keeps its current one.
-Fallible<Targets> wanted_releases(const ClusterSpec& spec, const ClusterFacts& facts);
+// Without ClusterFacts::binaries, each server keeps its binary.
+Targets wanted_releases(const ClusterSpec& spec, const ClusterFacts& facts);
 
 // Returns the previous releases of the servers that still have the latest revision. Empty if that revision was already
 // rolled back or was the first.
@@ -59,6 +59,9 @@ std::vector<Difference> release_differences(const Release& from, const Release& 
 // a problem.
 Plan plan_changes(const ClusterSpec& spec, const ClusterFacts& facts, const Targets& targets,
                   bool overwrite_edits = false);
+
+// Reports a unit that was edited by hand, for a server that is about to be uninstalled.
+void check_unit_is_unedited(const ServerName& name, const ClusterFacts& facts, cmd::Findings& out);
 
 // Such as "kz 1.0.0 (5f3a9c01)".
 std::string binary_label(const Release& release);

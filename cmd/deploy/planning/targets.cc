@@ -7,7 +7,6 @@
 #include "cmd/deploy/planning/plan.h"
 #include "cmd/deploy/planning/render.h"
 #include "cmd/deploy/planning/topology.h"
-#include "core/base/result.h"
 
 namespace kz::deploy {
 namespace {
@@ -36,25 +35,23 @@ int64_t revision_for(const std::string& targets_id, const ClusterFacts& facts) {
   return latest + 1;
 }
 
-Fallible<Release> wanted_release(const ClusterSpec& spec, const HostSpec& host, Role role, const ClusterFacts& facts) {
-  const auto host_facts = facts.hosts.find(host.name);
-  const auto binary = facts.binaries.find(host.name);
-  if (binary == facts.binaries.end()) {
-    return failure("there is no kz binary for host " + host.name + " (" + host_facts->second.processor + ")",
-                   "set `kz` in cluster.toml to the path of one");
-  }
-  return sealed(render_release(spec, host, role, binary->second, uses_systemd(host, host_facts->second)));
+Release wanted_release(const ClusterSpec& spec, const HostSpec& host, Role role, const ClusterFacts& facts) {
+  const HostFacts& found = facts.hosts.at(host.name);
+  const Release installed = found.server(role).current.value_or(Release());
+  const Binary binary = facts.binaries.contains(host.name)
+                            ? facts.binaries.at(host.name)
+                            : Binary{.sha256 = installed.binary_sha256, .version = installed.version};
+  return sealed(render_release(spec, host, role, binary, uses_systemd(host, found)));
 }
 
 }  // namespace
 
-Fallible<Targets> wanted_releases(const ClusterSpec& spec, const ClusterFacts& facts) {
+Targets wanted_releases(const ClusterSpec& spec, const ClusterFacts& facts) {
   Targets targets;
   for (const Role role : kRoles) {
     for (const HostSpec* host : hosts_with(spec, role)) {
       if (!facts.hosts.contains(host->name)) continue;
-      KZ_TRY(Release release, wanted_release(spec, *host, role, facts));
-      targets.emplace(ServerName{host->name, role}, std::move(release));
+      targets.emplace(ServerName{host->name, role}, wanted_release(spec, *host, role, facts));
     }
   }
 

@@ -536,17 +536,58 @@ TEST_CASE("an older file, a removed host and a loss of security need consent") {
   CHECK(cluster.questions.size() == 1);
 }
 
-TEST_CASE("remove does not carry out a loss of security that apply would reject") {
+TEST_CASE("remove rejects a file with another change, until that is applied or undone") {
   Installed cluster(4, 4);
-  const ClusterSpec open = cluster.spec;
-  cluster.set(Role::kBroker, "authorizer.class.name", "kafka.security.authorizer.AclAuthorizer");
-  REQUIRE(cluster.apply() == "");
-  cluster.take_events();
-  cluster.spec = open;
-  CHECK(cluster.remove("h4").contains("this file is outdated"));
-  cluster.run.accept_older_file = true;
-  CHECK(cluster.remove("h4").contains("weakens the cluster's security"));
+  const ClusterSpec installed = cluster.spec;
+  std::string expected;
+  bool applies = true;
+  SUBCASE("a setting") { cluster.set(Role::kBroker, kStaticKey, "1"), expected = kStaticKey; }
+  SUBCASE("a new host") { cluster.grow(5, 5), expected = "also has a change"; }
+  SUBCASE("another broker id") {
+    cluster.spec.hosts[3].broker->id = 9, expected = "set broker-id = 4", applies = false;
+  }
+  SUBCASE("another broker id of a dead host") {
+    cluster.hosts["h4"].reachable = false;
+    for (const Role role : kRoles) cluster.server("h4", role).started.reset();
+    cluster.spec.hosts[3].broker->id = 9, expected = "set broker-id = 4", applies = false;
+  }
+  SUBCASE("another ZooKeeper id") { cluster.spec.hosts[3].zookeeper->id = 9, expected = "server.4", applies = false; }
+  SUBCASE("a missing role") { cluster.spec.hosts[3].broker.reset(), expected = "has no broker-id", applies = false; }
+  std::string failed = cluster.remove("h4");
+  for (const cmd::Finding& finding : cluster.printed_findings) failed += finding.remedy;
+  CHECK_MESSAGE(failed.contains(expected), failed);
   CHECK(cluster.events() == "");
+
+  if (!applies) cluster.spec = installed;
+  if (applies) REQUIRE(cluster.apply() == "");
+  cluster.run.accept_outage = true;
+  CHECK(cluster.remove("h4") == "");
+}
+
+TEST_CASE("remove neither installs another binary nor starts a stopped server") {
+  Installed cluster(6, 6);
+  cluster.spec.binaries[""] = "new";
+  cluster.server("h6", Role::kZooKeeper).started.reset();
+  cluster.server("h5", Role::kZooKeeper).started.reset();
+  cluster.run.accept_outage = true;
+  CHECK(cluster.remove("h6") == "");
+  CHECK(cluster.events("start") == "");
+  CHECK(cluster.server("h1", Role::kBroker).started->binary_sha256 == "self");
+  CHECK(!cluster.started_value("h1", Role::kBroker, "zookeeper.connect").contains("h6"));
+}
+
+TEST_CASE("a ZooKeeper server that cannot start is removed") {
+  for (const int voters : {4, 5}) {
+    Installed cluster(5, voters);
+    FakeServer& broken = cluster.server("h4", Role::kZooKeeper);
+    broken.staged.at(broken.current).files.at("zoo.cfg") += fmt::format("{}={}\n", kZooKeeperFaultKey, kExitsAtStartup);
+    broken.started.reset();
+    if (voters == 4) {
+      CHECK(cluster.remove("h4").contains("if ZooKeeper 4 on h4 cannot start, add --accept-outage"));
+      cluster.run.accept_outage = true;
+    }
+    CHECK(cluster.remove("h4") == "");
+  }
 }
 
 TEST_CASE("one rollback undoes a change that a host has caught up with") {

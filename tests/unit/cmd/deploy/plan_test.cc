@@ -35,9 +35,7 @@ struct ModelCluster {
     const auto found = std::ranges::find(brokers, id, &BrokerState::id);
     return found != brokers.end() ? *found : brokers.emplace_back(BrokerState{.id = id, .address = host + ":9092"});
   }
-  Plan plan(bool overwrite = false) const {
-    return plan_changes(spec, facts, wanted_releases(spec, facts).value(), overwrite);
-  }
+  Plan plan(bool overwrite = false) const { return plan_changes(spec, facts, wanted_releases(spec, facts), overwrite); }
   Plan rollback_plan() const { return plan_changes(spec, facts, rollback_releases(spec, facts)); }
   bool apply(int steps = 1000) { return run(plan(), false, steps); }
   bool roll_back(int steps = 1000) { return run(rollback_plan(), true, steps); }
@@ -75,7 +73,7 @@ std::string with_kafka(const std::string& settings) { return three_hosts("[kafka
 TEST_CASE("the first plan installs ZooKeeper and then the brokers, and the second is empty") {
   const ClusterSpec spec = parsed_spec(three_hosts());
   const ClusterFacts facts = bare_hosts(spec);
-  const std::string text = plan_text(plan_changes(spec, facts, wanted_releases(spec, facts).value()));
+  const std::string text = plan_text(plan_changes(spec, facts, wanted_releases(spec, facts)));
   CHECK(text.starts_with("a zookeeper: install kz 1.0 (11111111)\nb zookeeper"));
   CHECK(text.ends_with("c broker: install kz 1.0 (11111111)\nPlan: 6 to install.\n"));
   ModelCluster cluster(three_hosts());
@@ -163,7 +161,7 @@ TEST_CASE("a new binary restarts every server") {
                 R"x({"changes":[{"host":"a","role":"zookeeper","action":"restart","differences":[{"key":"binary",)x"
                 R"x("from":"kz 1.0 (11111111)","to":"kz 1.1 (22222222)"}]})x"));
   cluster.facts.hosts.erase("b");
-  CHECK(!wanted_releases(cluster.spec, cluster.facts).value().contains({"b", Role::kBroker}));
+  CHECK(!wanted_releases(cluster.spec, cluster.facts).contains({"b", Role::kBroker}));
 }
 
 TEST_CASE("a dynamic setting that hides a key is named, and blocks a change of that key") {

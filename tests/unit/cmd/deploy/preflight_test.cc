@@ -17,7 +17,7 @@ void check_only_finding(const cmd::Findings& findings, const std::string& expect
 }
 
 void start_servers(const ClusterSpec& spec, ClusterFacts& facts) {
-  const Targets targets = wanted_releases(spec, facts).value();
+  const Targets targets = wanted_releases(spec, facts);
   for (const auto& [name, release] : targets) {
     ServerFacts& server = name.role == Role::kBroker ? facts.hosts[name.host].broker : facts.hosts[name.host].zookeeper;
     server.current = server.started = release;
