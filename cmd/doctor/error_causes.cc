@@ -262,7 +262,7 @@ constexpr KnownError kKnownErrors[] = {
     {"inter.broker.protocol.version is below 3.5", "", Level::kProblem,
      "group.protocol=consumer is off because Apache Kafka 3.4.0 or older may still join this cluster, and could not "
      "load the records of such groups",
-     "raise inter.broker.protocol.version on all brokers (`kz deploy migrate --finish`), or set "
+     "raise inter.broker.protocol.version on all brokers (see docs/migration.md), or set "
      "group.protocol=classic in the consumers"},
     {"group.coordinator.rebalance.protocols does not include consumer", "", Level::kProblem,
      "the broker's configuration disables group.protocol=consumer",

@@ -486,7 +486,7 @@ def test_doctor_explains_what_is_not_supported(kz, java_program, new_group, tmp_
         group = new_group(dev.bootstrap, "java")
         dev.create_topic(group.name)
         assert "at least 3.5" in group.rejection("early")
-        assert "kz deploy migrate --finish" in explanation(kz, dev.data / "kz-dev.log")
+        assert "docs/migration.md" in explanation(kz, dev.data / "kz-dev.log")
         errors = kzlib.run(*java_program("OtherGroups"), dev.bootstrap, group.name, tmp_path / "state", check=0).stdout
         share, streams = errors.splitlines()
         assert "no share groups" in explanation(kz, share)

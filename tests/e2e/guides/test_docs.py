@@ -38,12 +38,9 @@ SESSIONS = {
     "troubleshooting": (1, ["docs/troubleshooting.md"]),
     "readme-zh": (1, ["README.zh-CN.md"]),
     "getting-started-zh": (1, ["docs/zh/getting-started.md"]),
-    "manual-setup": (3, ["docs/manual-setup.md", "docs/backup-restore.md", "docs/migration.md"]),
+    "manual-setup": (3, ["docs/manual-setup.md", "docs/backup-restore.md"]),
 }
 QUICK_SESSIONS = ("readme", "getting-started", "install", "concepts-topics", "concepts-zookeeper", "concepts-failures")
-
-# Removes what only the tests set. The variables of earlier steps are restored afterwards, from /opt/state.
-UNSET = 'unset TMPDIR KRB5RCACHEDIR JDK_JAVA_OPTIONS "${!KZ_@}"'
 
 
 def prepare(host, kz):
@@ -54,30 +51,6 @@ def prepare(host, kz):
         host.hide(directory, keep=host.cluster.dir)  # has the fake ssh
     host.run("mkdir", "/opt/home")
     host.write("/opt/state", "export HOME=/opt/home; cd\n")
-
-
-def run_step(host, step):
-    # Output goes to a file, because a daemon would keep a pipe open.
-    script = f"{UNSET}\nsource /opt/state\nset -e -o pipefail\n{step.script}\n"
-    if "background" in step.options:
-        host.write("/opt/background", script)
-        host.run("bash", "-c", ": > /opt/background.out; bash /opt/background > /opt/background.out 2>&1 &")
-    else:
-        host.write("/opt/step", script + '{ export -p; echo "cd $PWD"; } > /opt/state\n')
-
-    def check():
-        if "background" in step.options:
-            result = host.run("cat", "/opt/background.out")
-        else:
-            # Each step has a new file, because a job that an earlier step started with & still writes to the old one.
-            command = "rm -f /opt/out; bash /opt/step > /opt/out 2>&1; status=$?; cat /opt/out; exit $status"
-            result = host.run("bash", "-c", command, check=None)
-        return guides.check_result(step, result.returncode, result.stdout)
-
-    if step.options.keys() & {"retry", "background"}:
-        kzlib.wait_for(step.where, check)
-    else:
-        check()
 
 
 @pytest.mark.parametrize(
@@ -93,7 +66,7 @@ def test_commands_work_as_shown(kz, session):
             commands = list(guides.steps(page))
             assert commands, f"{page} has no commands"
             for step in commands:
-                run_step(cluster["kafka1"], step)
+                guides.run_step(cluster["kafka1"], step)
     finally:
         cluster.close()
 
@@ -102,6 +75,7 @@ def test_every_guide_with_commands_has_a_session():
     tested = {page for _, pages in SESSIONS.values() for page in pages} | {
         *guides.DEPLOY_PAGES,
         guides.CHINESE_DEPLOY_PAGE,
+        guides.MIGRATION_PAGE,
     }
     for path in [*REPO.glob("docs/*.md"), *REPO.glob("docs/zh/*.md")]:
         page = str(path.relative_to(REPO))

@@ -266,7 +266,6 @@ def test_the_wildcard_address_includes_ipv6_as_in_java(kz, tmp_path, options):
 
 
 def test_an_expired_certificate_in_the_trust_store_is_named_as_a_difference(kz, tmp_path, zookeeper, authority):
-    """`kz deploy migrate --check` shows the findings of `kz doctor`."""
     late = authority.issue("late", days=-1)
     trust = tmp_path / "trust.pem"
     trust.write_text(late.with_suffix(".crt").read_text() + authority.pem.read_text())

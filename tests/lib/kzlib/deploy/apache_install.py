@@ -1,4 +1,4 @@
-"""Installs Apache Kafka and ZooKeeper on ssh_hosts, the way people do by hand.
+"""Installs Apache Kafka and ZooKeeper on simulated hosts, the way people do by hand.
 
 The jars are Apache's. Maven Central has no start scripts, so the scripts here are stand-ins. They give the JVM the same
 command line, environment and output files as kafka-server-start.sh @ 3.4.0 and zkServer.sh @ 3.5.7 do."""
@@ -32,11 +32,18 @@ java=(java $KAFKA_HEAP_OPTS ${KAFKA_JVM_PERFORMANCE_OPTS:--server} $jmx $KAFKA_L
 nohup "${java[@]}" "${@:2}" > "$LOG_DIR/kafkaServer.out" 2>&1 < /dev/null &
 """
 
+KAFKA_SERVER_STOP = """#!/bin/sh
+pkill -f '^java .* kafka[.]Kafka '
+"""
+
 ZK_SERVER = r"""#!/bin/bash
 bin=$(cd "$(dirname "$0")" && pwd)
 config=${2:-$bin/../conf/zoo.cfg}
 pid_file=$(sed -n 's/^dataDir=//p' "$config")/zookeeper_server.pid
-if [ "$1" = stop ]; then
+if [ "$1" = status ]; then
+  exec 3<> /dev/tcp/localhost/2181 && echo srvr >&3 && grep Mode: <&3
+  exit
+elif [ "$1" = stop ]; then
   kill "$(cat "$pid_file")"
   exec rm "$pid_file"
 fi
@@ -132,10 +139,11 @@ def install(hosts, kafka, zookeeper, properties, owners):
     archives = [jars(f"kafka-{kafka}", f"{KAFKA_HOME}/libs"), jars(f"zookeeper-{zookeeper}", f"{ZOOKEEPER_HOME}/lib")]
     for number, host in enumerate(hosts, 1):
         for archive in archives:
-            host.run("tar", "-xC", "/", input=archive)
+            host.run("tar", "--no-same-owner", "-xC", "/", input=archive)
         host.write(f"{ZOOKEEPER_DATA}/myid", f"{number}\n")
         files = {
             f"{KAFKA_HOME}/bin/kafka-server-start.sh": KAFKA_SERVER_START,
+            f"{KAFKA_HOME}/bin/kafka-server-stop.sh": KAFKA_SERVER_STOP,
             f"{KAFKA_HOME}/config/log4j.properties": LOG4J.format(appender=FILE_APPENDER),
             # The comment is not UTF-8.
             KAFKA_CONFIG: "# 配置\n".encode("gbk") + (SERVER_PROPERTIES + properties(number)).encode(),

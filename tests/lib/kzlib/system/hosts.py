@@ -131,6 +131,14 @@ class NetworkHost:
     def run(self, *argv, check=0, env=None, **kw):
         return kzlib.run(*self.argv(*argv), check=check, env={"PATH": self.cluster.path, **(env or {})}, **kw)
 
+    def sh(self, script):
+        """Runs a bash script that must succeed, and returns its output."""
+        return self.run("bash", "-ec", script).stdout
+
+    def path(self, name):
+        """Returns the path by which the test's process reaches a file of this host."""
+        return pathlib.Path(f"/proc/{self.cluster.holder.pid}/root/proc/{self.pid}/root{name}")
+
     def hide(self, directory, keep):
         """Replaces the directory with an empty one. If the directory `keep` is inside, it remains."""
         self.run("sh", "-ec", HIDE, "sh", directory, keep)

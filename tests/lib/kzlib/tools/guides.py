@@ -22,6 +22,10 @@ FENCE = re.compile(r"^```(\w*)([^\n]*)\n(.*?)^```$", re.M | re.S)
 # These guides need hosts with systemd and sshd, so tests/deploy runs them. They run in this order, on the same hosts.
 DEPLOY_PAGES = ["docs/three-hosts.md", "docs/deploy.md"]
 CHINESE_DEPLOY_PAGE = "docs/zh/three-hosts.md"  # on hosts of its own
+MIGRATION_PAGE = "docs/migration.md"  # needs Apache's servers, so tests/interop runs it
+
+# Removes what only the tests set. The variables of earlier steps are restored afterwards, from /opt/state.
+UNSET = 'unset TMPDIR KRB5RCACHEDIR JDK_JAVA_OPTIONS "${!KZ_@}"'
 
 
 @dataclasses.dataclass
@@ -30,6 +34,7 @@ class Step:
     script: str
     output: str
     options: dict
+    section: str  # the last heading of the second level
 
 
 def steps(page):
@@ -41,18 +46,19 @@ def steps(page):
         assert language not in ("", "bash", "shell"), (
             f"{where}: mark the block as sh or console, or as text if it has no commands"
         )
+        section = ["", *re.findall(r"^## (.*)", FENCE.sub("", text[: block.start()]), re.M)][-1]
         options = dict(option.partition("=")[::2] for option in shlex.split(block[2]))
         assert options.keys() <= {"skip", "status", "retry", "terminal", "background"}, f"{where}: unknown option"
         if "skip" in options:
             assert options["skip"], f"{where}: skip needs a reason"
         elif language == "sh":
-            yield Step(where, body, "...", options)
+            yield Step(where, body, "...", options, section)
         elif language == "console":
             assert body.startswith("$ "), f"{where}: a console block must start with a command"
             for command, output in re.findall(r"^\$ ((?:.*\\\n)*.*\n)((?:(?!\$ ).*\n)*)", body, re.M):
                 if "terminal" in options:
                     command = f"NO_COLOR=1 script --quiet --return --command {shlex.quote(command)} /dev/null\n"
-                yield Step(where, command, output, options)
+                yield Step(where, command, output, options, section)
 
 
 def matches(shown, actual):
@@ -68,3 +74,28 @@ def check_result(step, status, output):
         f"{step.where}\n{step.script}\nexpected status {wanted} and:\n{shown}\ngot status {status} and:\n{output}"
     )
     return True
+
+
+def run_step(host, step):
+    """Runs a step on a host of kzlib.system.hosts, whose /opt/state has the variables and the working directory."""
+    # Output goes to a file, because a daemon would keep a pipe open.
+    script = f"{UNSET}\nsource /opt/state\nset -e -o pipefail\n{step.script}\n"
+    if "background" in step.options:
+        host.write("/opt/background", script)
+        host.run("bash", "-c", ": > /opt/background.out; bash /opt/background > /opt/background.out 2>&1 &")
+    else:
+        host.write("/opt/step", script + '{ export -p; echo "cd $PWD"; } > /opt/state\n')
+
+    def check():
+        if "background" in step.options:
+            result = host.run("cat", "/opt/background.out")
+        else:
+            # Each step has a new file, because a job that an earlier step started with & still writes to the old one.
+            command = "rm -f /opt/out; bash /opt/step > /opt/out 2>&1; status=$?; cat /opt/out; exit $status"
+            result = host.run("bash", "-c", command, check=None)
+        return check_result(step, result.returncode, result.stdout)
+
+    if step.options.keys() & {"retry", "background"}:
+        kzlib.wait_for(step.where, check)
+    else:
+        check()
