@@ -120,6 +120,7 @@ model: packages-test ## Check the election protocol with spin, with larger bound
 
 soak: packages-interop ## Inject random faults: make soak RUNS=5000 (simulated) MINUTES=60 (real)
 	@scripts/build.sh soak kz kz_sim
+	@tests/tools/peers.sh
 	@build/soak/tests/kz_sim --seed $(or $(SEED),1) --runs $(RUNS) --quiet $(ARGS)
 	@/usr/bin/python3 tests/soak/kafka.py build/soak/kz --minutes $(or $(MINUTES),10) $(if $(SEED),--seed $(SEED))
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Soak test (`make soak`): injects random faults into three brokers while an idempotent acks=all producer and a
-consumer group run.
+"""Soak test (`make soak`): injects random faults into three brokers while Java's idempotent producer, with
+acks=all and pipelined batches, and a consumer group run.
 
 Faults: killed and paused processes, network partitions, lost data, loss of the ZooKeeper leader, and full disks and
 power cuts on ext4. In an outage all brokers go down, each in its own way, and return in any order.
@@ -11,8 +11,8 @@ decreased. The topics of ledger.py may lose a record only when a fault destroys 
 logs are identical. No server may abort.
 
 Usage: kafka.py KZ [--minutes N] [--seed N] [--fault NAME]...
-Requires root for namespaces and loop devices. Faults are printed as they occur. A seed reproduces the sequence of
-faults, but not their timing. A failed run keeps the servers' logs and a copy of their disks."""
+Requires tests/tools/peers.sh, and root for namespaces and loop devices. Faults are printed as they occur. A seed
+reproduces the sequence of faults, but not their timing. A failed run keeps the logs and a copy of the disks."""
 
 import argparse
 import collections
@@ -35,7 +35,7 @@ import confluent_kafka
 
 import kzlib
 from kzlib.kafka import kafkawire
-from kzlib.kafka.load import Load, poll_records
+from kzlib.kafka.load import Acknowledgments, poll_records
 from kzlib.scenarios import lossy_restart
 from kzlib.system import ext4
 from ledger import LARGE, SMALL, Ledger
@@ -495,6 +495,43 @@ class Soak:
             kzlib.run("cp", "-a", disk.path, f"{disk.path}-saved")
 
 
+class PipelinedWriter(Acknowledgments):
+    """Writes to topic t with PipelinedProducer.java."""
+
+    def __init__(self, soak):
+        super().__init__("t", PARTITIONS)
+        source = pathlib.Path(__file__).with_name("PipelinedProducer.java")
+        arguments = soak.bootstrap, self.topic, str(PARTITIONS), str(round(WRITER_PAUSE * 1000))
+        with open(soak.dir / "producer.log", "wb") as log:
+            self.process = subprocess.Popen(
+                kzlib.java_command(kzlib.KAFKA_RELEASE, source, *arguments),
+                stdin=subprocess.PIPE,
+                stdout=subprocess.PIPE,
+                stderr=log,
+            )
+        self.thread = threading.Thread(target=self.run, daemon=True)
+        self.thread.start()
+        self.wait_for_progress(0)
+
+    def run(self):
+        for line in self.process.stdout:
+            if not re.fullmatch(rb"\d+ -?\d+ \d+\n", line):
+                self.failures.append(line)
+                continue
+            partition, offset, value = line.split()
+            if int(offset) < 0:
+                self.acknowledged_without_offset[int(partition)].append(value)
+            else:
+                self.acknowledged[int(partition)].append((int(offset), value))
+        if status := self.process.wait():
+            self.failures.append(f"the producer exited with status {status}; see producer.log")
+
+    def stop(self):
+        self.process.stdin.close()
+        self.thread.join(3 * kzlib.LIMIT)
+        assert not self.thread.is_alive(), "the producer's last records were not acknowledged"
+
+
 class OffsetCommitter:
     """A consumer that commits offsets. It records the offsets it reads and any committed offset that decreases."""
 
@@ -642,9 +679,7 @@ def start_load(soak):
     )  # fmt: skip
     soak.ledger = Ledger(soak.hosts, soak.create_topic, LEDGER_PAUSE)
     soak.settle()
-    config = {"delivery.timeout.ms": 900000, "log_level": 0}
-    writer = Load(soak.bootstrap, "t", PARTITIONS, pause=WRITER_PAUSE, pipelined=False, **config)
-    return History(soak, writer, OffsetCommitter(soak.bootstrap))
+    return History(soak, PipelinedWriter(soak), OffsetCommitter(soak.bootstrap))
 
 
 def unexpected_loss_reports(logs):

@@ -31,17 +31,71 @@ def poll_records(consumer, seconds):
     return records
 
 
-class Load:
+class Acknowledgments:
+    """What a producer of increasing numbers has been told, and the comparison with the topic."""
+
+    def __init__(self, topic, partitions):
+        self.topic = topic
+        self.acknowledged = {p: [] for p in range(partitions)}  # (offset, value)
+        self.acknowledged_without_offset = {p: [] for p in range(partitions)}  # acknowledged as duplicates
+        self.unknown = set()
+        self.failures = []
+
+    def count(self):
+        return sum(map(len, list(self.acknowledged.values())))  # a copy, because the thread may add a partition
+
+    def values(self):
+        """Returns the set of acknowledged values. Call it after stop()."""
+        with_offset = {value for records in self.acknowledged.values() for _, value in records}
+        return with_offset.union(*self.acknowledged_without_offset.values())
+
+    def wait_for_progress(self, count=100):
+        """Waits until more than `count` further records are acknowledged, and asserts that no send has failed."""
+        before = self.count()
+        kzlib.wait_for("more acknowledged records", lambda: self.failures or self.count() > before + count)
+        assert not self.failures, self.failures[:3]
+
+    def read(self, bootstrap, partition, upto):
+        """Returns {offset: value} for a partition. Retries until offset `upto` is visible, because the high watermark
+        of a newly elected leader advances only after its followers have fetched."""
+        end = time.monotonic() + kzlib.LIMIT
+        while True:
+            out = kzlib.run(
+                "kcat", "-b", bootstrap, "-C", "-t", self.topic, "-p", partition, "-o", "beginning", "-e", "-q",
+                "-f", "%o %s\n", check=0,
+            ).stdout  # fmt: skip
+            records = {int(o): v.encode() for o, v in (line.split() for line in out.splitlines())}
+            if upto <= max(records, default=-1) or time.monotonic() > end:
+                return records
+
+    def check(self, bootstrap):
+        """Asserts that every acknowledged record is at its offset, exactly once and in order."""
+        assert not self.failures, self.failures[:3]
+        for p, acknowledged in self.acknowledged.items():
+            records = self.read(bootstrap, p, upto=max((o for o, _ in acknowledged), default=-1))
+            lost = [(o, v) for o, v in acknowledged if records.get(o) != v]
+            lost += [(None, v) for v in set(self.acknowledged_without_offset[p]) - set(records.values())]
+            assert not lost, (
+                f"partition {p}: {len(lost)} of {len(acknowledged)} acknowledged records lost, starting with {lost[:3]}"
+            )
+            numbers = [int(records[o]) for o in sorted(records)]
+            assert len(numbers) == len(set(numbers)), f"partition {p}: duplicate records"
+            known = [
+                n for n in numbers if n not in self.unknown
+            ]  # records with an unknown outcome may have been appended late
+            assert known == sorted(known), f"partition {p}: out of order"
+
+
+class Load(Acknowledgments):
     """Produces increasing numbers with an idempotent acks=all producer until stopped, and records the acknowledgments.
 
     It sends five records every `pause` seconds, unless `in_flight_max` records are in flight. The records go to the
     first `partitions` partitions in turn. If `partitions` is None, the producer chooses, and also uses partitions that
     are added later. `config` overrides librdkafka's settings.
 
-    With `pipelined=False`, it skips a partition that has a record in flight. That avoids a race in librdkafka after a
-    leader change: rd_kafka_msgbatch_handle_Produce_result() stops counting a failed batch as in flight before it queues
-    the retry, so the next batch can reach the new leader first. That broker rightly reports a gap in the sequence.
-    The producer then fails, or bumps its epoch and can write a duplicate.
+    After a leader change, librdkafka may send a later batch to the new leader before it retries an earlier one, because
+    rd_kafka_msgbatch_handle_Produce_result() stops counting a failed batch as in flight before it queues the retry. The
+    producer then fails, or bumps its epoch and can write a duplicate. The soak test therefore uses Java's producer.
 
     `tolerate_fatal_from` is a function that returns the ids of the brokers from which a fatal producer error is
     tolerated. During a leader change, an Apache broker can reject one batch with NOT_LEADER_OR_FOLLOWER, become leader
@@ -51,21 +105,14 @@ class Load:
 
     def __init__(
         self, bootstrap, topic, partitions, pause=0.002, tolerate_fatal_from=set, in_flight_max=math.inf,
-        pipelined=True, **config,
+        **config,
     ):  # fmt: skip
-        self.topic = topic
+        super().__init__(topic, partitions or 0)
         self.partitions = partitions
         self.pause = pause
         self.in_flight_max = in_flight_max
-        self.pipelined = pipelined
         self.tolerate_fatal_from = tolerate_fatal_from
-        self.acknowledged = {p: [] for p in range(partitions or 0)}  # (offset, value)
-        self.acknowledged_without_offset = {
-            p: [] for p in range(partitions or 0)
-        }  # acknowledged as duplicates, without an offset
         self.in_flight = set()
-        self.unknown = set()
-        self.failures = []
         self.errors = []
         self.end = threading.Event()
         self.config = {
@@ -105,9 +152,6 @@ class Load:
         while not self.end.wait(self.pause):
             for _ in range(5 if len(self.in_flight) < self.in_flight_max else 0):
                 partition = i % self.partitions if self.partitions else -1
-                if not self.pipelined and any(n % self.partitions == partition for n in self.in_flight):
-                    i += 1
-                    continue
                 try:
                     self.producer.produce(self.topic, b"%d" % i, partition=partition, on_delivery=self.delivered)
                 except BufferError:
@@ -149,51 +193,7 @@ class Load:
         self.producer = confluent_kafka.Producer(self.config)
         return True
 
-    def count(self):
-        return sum(map(len, list(self.acknowledged.values())))  # a copy, because the thread may add a partition
-
-    def values(self):
-        """Returns the set of acknowledged values. Call it after stop()."""
-        with_offset = {value for records in self.acknowledged.values() for _, value in records}
-        return with_offset.union(*self.acknowledged_without_offset.values())
-
-    def wait_for_progress(self, count=100):
-        """Waits until more than `count` further records are acknowledged, and asserts that no send has failed."""
-        before = self.count()
-        kzlib.wait_for("more acknowledged records", lambda: self.failures or self.count() > before + count)
-        assert not self.failures, self.failures[:3]
-
     def stop(self):
         self.end.set()
         self.thread.join(3 * kzlib.LIMIT)
         assert not self.thread.is_alive()
-
-    def read(self, bootstrap, partition, upto):
-        """Returns {offset: value} for a partition. Retries until offset `upto` is visible, because the high watermark
-        of a newly elected leader advances only after its followers have fetched."""
-        end = time.monotonic() + kzlib.LIMIT
-        while True:
-            out = kzlib.run(
-                "kcat", "-b", bootstrap, "-C", "-t", self.topic, "-p", partition, "-o", "beginning", "-e", "-q",
-                "-f", "%o %s\n", check=0,
-            ).stdout  # fmt: skip
-            records = {int(o): v.encode() for o, v in (line.split() for line in out.splitlines())}
-            if upto <= max(records, default=-1) or time.monotonic() > end:
-                return records
-
-    def check(self, bootstrap):
-        """Asserts that every acknowledged record is at its offset, exactly once and in order."""
-        assert not self.failures, self.failures[:3]
-        for p, acknowledged in self.acknowledged.items():
-            records = self.read(bootstrap, p, upto=max((o for o, _ in acknowledged), default=-1))
-            lost = [(o, v) for o, v in acknowledged if records.get(o) != v]
-            lost += [(None, v) for v in set(self.acknowledged_without_offset[p]) - set(records.values())]
-            assert not lost, (
-                f"partition {p}: {len(lost)} of {len(acknowledged)} acknowledged records lost, starting with {lost[:3]}"
-            )
-            numbers = [int(records[o]) for o in sorted(records)]
-            assert len(numbers) == len(set(numbers)), f"partition {p}: duplicate records"
-            known = [
-                n for n in numbers if n not in self.unknown
-            ]  # records with an unknown outcome may have been appended late
-            assert known == sorted(known), f"partition {p}: out of order"
