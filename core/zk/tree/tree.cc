@@ -179,17 +179,18 @@ int64_t DataTree::descendants(const Node& node) const {
 
 std::vector<std::string> DataTree::container_candidates(int64_t wall_ms, int64_t max_never_used_ms,
                                                         size_t limit) const {
+  // A transaction can carry any mtime, so subtracting it could overflow.
   std::vector<std::string> paths;
   for (const Node* node : containers_) {
     const StatPersisted stat = persisted_of(*node);
     const bool used = stat.cversion > 0 && children_of(*node).empty();
-    const bool never_used = stat.cversion == 0 && max_never_used_ms > 0 && wall_ms - stat.mtime > max_never_used_ms;
+    const bool never_used = stat.cversion == 0 && max_never_used_ms > 0 && stat.mtime < wall_ms - max_never_used_ms;
     if (used || never_used) paths.push_back(path_of(*node));
   }
   for (const Node* node : ttls_) {
     const StatPersisted stat = persisted_of(*node);
     const int64_t ttl = ttl_of(stat.ephemeral_owner, options_);
-    if (ttl != 0 && children_of(*node).empty() && wall_ms - stat.mtime > ttl) paths.push_back(path_of(*node));
+    if (ttl != 0 && children_of(*node).empty() && stat.mtime < wall_ms - ttl) paths.push_back(path_of(*node));
   }
   std::sort(paths.begin(), paths.end());
   if (paths.size() > limit) paths.resize(limit);
@@ -447,7 +448,7 @@ KeeperCode DataTree::create(const TxnHeader& header, std::string_view path, cons
   // node exists, Apache updates them only for a plain create.
   if (!existing || result.type == OpCode::kCreate) {
     NodeExtra& parent_extra = pool_.more(*parent);
-    if (parent_cversion == -1) parent_cversion = parent_extra.cversion + 1;
+    if (parent_cversion == -1) parent_cversion = static_cast<int32_t>(static_cast<uint32_t>(parent_extra.cversion) + 1);
     if (parent_cversion > parent_extra.cversion) {
       const StatPersisted before = persisted_of(*parent);
       parent_extra.cversion = parent_cversion;

@@ -94,6 +94,25 @@ TEST_CASE("a replayed create keeps the larger counters of its parent") {
   CHECK(tree.digest() == tree.recompute_digest());
 }
 
+TEST_CASE("a create without a cversion does not overflow the largest one") {
+  DataTree tree;
+  tree.apply(header(1, OpCode::kCreate), plain("/a", 1));
+  tree.apply(header(2, OpCode::kCreate), plain("/a/b", INT32_MAX));
+  CHECK(tree.apply(header(3, OpCode::kCreate), plain("/a/c", -1)).err == KeeperCode::kOk);
+  // As in Java, the sum wraps, and the parent does not take the smaller value.
+  CHECK(tree.persisted_of(*tree.find("/a")).cversion == INT32_MAX);
+  CHECK(tree.digest() == tree.recompute_digest());
+}
+
+TEST_CASE("the age of a node with the smallest mtime does not overflow") {
+  DataTree tree(TreeOptions{true, true, false});
+  TxnHeader first = header(1, OpCode::kCreateContainer), second = header(2, OpCode::kCreateTtl);
+  first.time_ms = second.time_ms = INT64_MIN;
+  tree.apply(first, CreateContainerTxn{"/container", bytes("d"), open_acl(), 1});
+  tree.apply(second, CreateTtlTxn{"/ttl", bytes("d"), open_acl(), 2, 100});
+  CHECK(tree.container_candidates(1000, 100, 10) == std::vector<std::string>{"/container", "/ttl"});
+}
+
 TEST_CASE("a replayed delete of a missing node advances the parent's pzxid but never lowers it") {
   DataTree tree;
   tree.apply(header(1, OpCode::kCreate), plain("/a", 1));
