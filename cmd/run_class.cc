@@ -89,18 +89,13 @@ std::optional<std::vector<std::string>> calling_script(const std::string& path, 
   take_launch_options(words, all);
   if (words.empty()) return std::nullopt;
 
-  if (words.size() > 1 && words[0] == "--script") {
-    // The scripts of kz 0.2.0 pass their own path instead of a class.
-    words.erase(words.begin());
-  } else {
-    std::string name = script_of_class(words[0]);
-    if (name.empty() || (all.background && !name.ends_with("-server-start.sh"))) return std::nullopt;
-    // Apache's script has this word on its last line, which guides paste.
-    if (name == "zookeeper-shell.sh" && words.size() > 2 && words[1] == "-server") words.erase(words.begin() + 1);
-    if (!path.ends_with(".sh")) name.resize(name.size() - 3);
-    words[0] = path.substr(0, path.rfind('/') + 1) + name;
-    ::unsetenv("EXTRA_ARGS");  // its options were on the command line
-  }
+  std::string name = script_of_class(words[0]);
+  if (name.empty() || (all.background && !name.ends_with("-server-start.sh"))) return std::nullopt;
+  // Apache's script has this word on its last line, which guides paste.
+  if (name == "zookeeper-shell.sh" && words.size() > 2 && words[1] == "-server") words.erase(words.begin() + 1);
+  if (!path.ends_with(".sh")) name.resize(name.size() - 3);
+  words[0] = path.substr(0, path.rfind('/') + 1) + name;
+  ::unsetenv("EXTRA_ARGS");  // its options were on the command line
 
   if (all.background && (words.size() < 2 || words[1] != "-daemon")) words.insert(words.begin() + 1, "-daemon");
   options = std::move(all);

@@ -15,13 +15,9 @@ exists() { [ -e "$1" ] || [ -L "$1" ]; }
 
 # Prints "ours", "edited" or "foreign".
 origin() {
-  if [ -L "$1" ]; then
-    # kz 0.1.0 installed links to the binary.
-    case $(readlink "$1") in kz | */kz) echo ours ;; *) echo foreign ;; esac
-  elif ! grep -sIq -e "^$stamp" -e '[$]bin_dir/kz' "$1"; then
+  if [ -L "$1" ] || ! grep -sIq -e "^$stamp" -e '[$]bin_dir/kz' "$1"; then
     echo foreign
   elif [ "$(grep "^$stamp" "$1")" = "$stamp $(sed "/^$stamp/d" "$1" | cksum)" ]; then
-    # The checksum may be on any line. kz 0.2.0 wrote it last.
     echo ours
   else
     echo edited

@@ -42,10 +42,6 @@ for link in "$dest$kafka"/{bin,config,config/kraft,libs} "$dest$zookeeper"/{bin,
   exit 2
 done
 
-# zkEnv.sh has no checksum line. This is the checksum of the file that kz 0.2.0 installed.
-zk_env=$dest$zookeeper/bin/zkEnv.sh
-if [ -f "$zk_env" ] && [ "$(cksum < "$zk_env")" = "2329835933 892" ]; then rm "$zk_env"; fi
-
 has_apache_jars() { compgen -G "$1/kafka_*.jar" > /dev/null || compgen -G "$1/zookeeper-[0-9]*.jar" > /dev/null; }
 
 # Unlike install(1), this does nothing by name after it has created the file, when the name may have become a link.

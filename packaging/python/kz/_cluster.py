@@ -147,9 +147,6 @@ class Cluster:
         """Starts a stopped or killed server with its data, and waits until it is in sync."""
         self._control("start", server)
 
-    # The names in kz 0.1.0.
-    stop_broker, kill_broker, start_broker = stop, kill, start
-
     def restart(self, server: int | str | None = None) -> None:
         """Stops a server gracefully and starts it again. By default it restarts all brokers, one at a time."""
         self._control("restart", server)

@@ -10,7 +10,6 @@ import pytest
 import kzlib
 from kzlib.system.homes import copy_homes, install
 
-OLD_SCRIPTS = kzlib.REPO / "tests/e2e/scripts-0.2.0"
 MARK = "# ---- Add your own lines below. ----\n"
 
 
@@ -74,10 +73,6 @@ def test_a_script_without_its_binary_names_the_remedy(homes):
     assert (
         "Run chmod +x on it, copy it there, or link to this script" in kzlib.run(homes / "zkCli.sh", check=127).stderr
     )
-    # `cp` of new scripts over the links of 0.1.0 has this result. The script must not start itself forever.
-    (homes / "zkCli.sh").rename(homes / "kz")
-    (homes / "zkCli.sh").symlink_to("kz")
-    assert "is not an executable kz binary" in kzlib.run(homes / "zkCli.sh", check=127).stderr
 
 
 def test_a_script_leaves_the_same_process_as_a_link(kz, homes, dev):
@@ -165,15 +160,11 @@ def test_tools_read_their_log4j_file(homes, dev):
 
 
 @pytest.mark.slow
-def test_upgrade_replaces_links_and_old_scripts_but_keeps_edited_ones(kz, homes):
+def test_upgrade_replaces_old_scripts_but_keeps_edited_ones(kz, homes):
     directory = homes / "kafka/bin"
-    link, old, edited = (directory / f"kafka-{name}.sh" for name in ("topics", "acls", "server-start"))
+    topics, old, edited = (directory / f"kafka-{name}.sh" for name in ("topics", "acls", "server-start"))
     add_lines(edited, "export JMX_PORT=9999")
-    zk_env = homes / "zookeeper/bin/zkEnv.sh"
-    expected = {path: path.read_text() for path in (link, old, edited, zk_env)}
-    shutil.copy(OLD_SCRIPTS / "zkEnv.sh", zk_env)
-    link.unlink()
-    link.symlink_to("kz")  # as in 0.1.0
+    expected = {path: path.read_text() for path in (topics, old, edited)}
     older = homes / "older"
     older.mkdir()
     shutil.copy(kzlib.REPO / "packaging/install-scripts.sh", older)
@@ -185,22 +176,21 @@ def test_upgrade_replaces_links_and_old_scripts_but_keeps_edited_ones(kz, homes)
     output = install(kz, homes)
     assert f"kept: {edited}" in output and "moved aside" not in output
     assert {path: path.read_text() for path in expected} == expected
-    kzlib.run(link, "--version", check=0)
+    kzlib.run(topics, "--version", check=0)
 
     # Apache's script gets its name back, and the edited one stays next to it.
-    add_lines(link, "export KAFKA_OPTS=-Dmine")
+    add_lines(topics, "export KAFKA_OPTS=-Dmine")
     (directory / "kafka-topics.sh.before-kz").write_text("Apache's")
     install("--remove", homes)
-    assert {path.name for path in directory.iterdir()} == {edited.name, link.name, f"{link.name}.kz-edited"}
-    assert edited.read_text() == expected[edited] and link.read_text() == "Apache's"
+    assert {path.name for path in directory.iterdir()} == {edited.name, topics.name, f"{topics.name}.kz-edited"}
+    assert edited.read_text() == expected[edited] and topics.read_text() == "Apache's"
 
 
 @pytest.mark.parametrize("edit", [None, "1a export JMX_PORT=9999", "$a export JMX_PORT=9999", "$d", "/^#/d"])
-@pytest.mark.parametrize("release", ["0.2.0", "current"])
-def test_upgrade_recognizes_every_edit(pristine, tmp_path, release, edit):
+def test_upgrade_recognizes_every_edit(pristine, tmp_path, edit):
     name = "kafka-server-start.sh"
     script, current = tmp_path / name, pristine / "kafka/bin" / name
-    shutil.copy(current if release == "current" else OLD_SCRIPTS / name, script)
+    shutil.copy(current, script)
     if edit:
         kzlib.run("sed", "-i", edit, script, check=0)
     expected = (script if edit else current).read_text()

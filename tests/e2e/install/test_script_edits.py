@@ -3,7 +3,6 @@ edits works, or kz says why it has no effect."""
 
 import base64
 import hashlib
-import shutil
 
 import pytest
 
@@ -15,7 +14,6 @@ START, RUN_CLASS = "kafka/bin/kafka-server-start.sh", "kafka/bin/kafka-run-class
 PRODUCER, SHELL = "kafka/bin/kafka-console-producer.sh", "kafka/bin/zookeeper-shell.sh"
 ZK_START = "kafka/bin/zookeeper-server-start.sh"
 ZK_SERVER, ZK_ENV, ZK_CLI = (f"zookeeper/bin/{name}.sh" for name in ("zkServer", "zkEnv", "zkCli"))
-OLD_SCRIPTS = kzlib.REPO / "tests/e2e/scripts-0.2.0"
 
 # The file does not exist. A program that names it has received the option.
 JAAS, JAAS_READ = "-Djava.security.auth.login.config=edited_jaas.conf", "edited_jaas.conf"
@@ -168,14 +166,6 @@ def test_unedited_scripts_in_a_path_with_a_space_pass_each_option_once(pristine,
     homes.start(START, "server.properties", env={"EXTRA_ARGS": "-name kafkaServer -javaagent:a.jar -javaagent:b.jar"})
     homes.expect(Homes.broker, "Connecting to zookeeper")
     assert [homes.broker().count(text) for text in ("a.jar does not run", "b.jar does not run", "-Xm")] == [1, 1, 0]
-
-
-@pytest.mark.parametrize("old", [START, RUN_CLASS])
-def test_an_edited_script_of_0_2_0_works_with_the_new_ones(pristine, tmp_path, old):
-    homes = Homes(copy_homes(pristine, tmp_path))
-    shutil.copy(OLD_SCRIPTS / old.split("/")[-1], tmp_path / old)
-    homes.edit(old, sed(f"s/ --script/ {JAAS}&/"))
-    homes.expect(Homes.broker, JAAS_READ)
 
 
 @pytest.mark.parametrize(
