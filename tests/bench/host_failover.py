@@ -23,7 +23,7 @@ APACHE_KAFKA, APACHE_ZOOKEEPER = "3.9.1", "3.9.4"
 def start_apache(cluster):
     """Starts Apache's servers on the hosts, with the settings that cluster.toml has for kz."""
     spec = tomllib.loads(cluster.operator.file.read_text())
-    apache.install(cluster.hosts, APACHE_KAFKA, APACHE_ZOOKEEPER, lambda _: "", ("root", "root"))
+    apache.install(cluster.hosts, APACHE_KAFKA, APACHE_ZOOKEEPER)
     for host in cluster.hosts:
         defaults = "initLimit=10\nsyncLimit=5\n"  # of Apache's sample
         host.write(apache.ZOOKEEPER_CONFIG, apache.ZOO_CFG + defaults + properties(spec["zookeeper"]))

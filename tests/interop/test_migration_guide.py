@@ -61,7 +61,7 @@ def cluster(kz):
 
 
 def start_apache(cluster, kafka, zookeeper):
-    apache.install(cluster, kafka, zookeeper, lambda number: f"broker.id={number}\n", ("root", "root"))
+    apache.install(cluster, kafka, zookeeper)
     for host in cluster:
         host.sh(f". /opt/state; {apache.ZOOKEEPER_HOME}/bin/zkServer.sh start")
     kzlib.wait_for("the ensemble", lambda: leader_last(cluster), pause=0.5)
@@ -73,7 +73,9 @@ def start_apache(cluster, kafka, zookeeper):
 
 
 def leader_last(cluster):
-    return sorted(cluster, key=lambda host: "Mode: leader" in host.sh(f"{apache.ZOOKEEPER_HOME}/bin/zkServer.sh status"))
+    return sorted(
+        cluster, key=lambda host: "Mode: leader" in host.sh(f"{apache.ZOOKEEPER_HOME}/bin/zkServer.sh status")
+    )
 
 
 def programs(host):

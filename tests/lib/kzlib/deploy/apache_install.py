@@ -93,31 +93,6 @@ log.cleaner.dedupe.buffer.size=2097152
 log.index.size.max.bytes=65536
 """
 
-ZOOKEEPER_UNIT = f"""[Service]
-Type=forking
-User=zookeeper
-Environment=ZK_SERVER_HEAP=128 "SERVER_JVMFLAGS={CHEAP_JVM}"
-ExecStart={ZOOKEEPER_HOME}/bin/zkServer.sh start
-ExecStop={ZOOKEEPER_HOME}/bin/zkServer.sh stop
-[Install]
-WantedBy=multi-user.target
-"""
-
-KAFKA_UNIT = f"""[Unit]
-Requires=zookeeper.service
-After=zookeeper.service
-[Service]
-User=kafka
-Environment=KAFKA_HEAP_OPTS=-Xmx256M "KAFKA_JVM_PERFORMANCE_OPTS={CHEAP_JVM}"
-Environment=KAFKA_OPTS=-Djava.security.auth.login.config={KAFKA_HOME}/config/jaas.conf
-ExecStart={KAFKA_HOME}/bin/kafka-server-start.sh {KAFKA_CONFIG}
-ExecStop=/bin/kill -TERM ${{MAINPID}}
-Restart=always
-TimeoutStopSec=300
-[Install]
-WantedBy=multi-user.target
-"""
-
 
 def jars(release, directory):
     newest = release == "kafka-3.9.1"  # downloaded for the KRaft tests, with another logging library
@@ -133,9 +108,8 @@ def jars(release, directory):
     return archive.getvalue()
 
 
-def install(hosts, kafka, zookeeper, properties, owners):
-    """Installs both servers on each host. `properties(number)` gives further lines of server.properties. `owners` are
-    the two users."""
+def install(hosts, kafka, zookeeper):
+    """Installs these releases of both servers on each host, for root."""
     archives = [jars(f"kafka-{kafka}", f"{KAFKA_HOME}/libs"), jars(f"zookeeper-{zookeeper}", f"{ZOOKEEPER_HOME}/lib")]
     for number, host in enumerate(hosts, 1):
         for archive in archives:
@@ -146,25 +120,11 @@ def install(hosts, kafka, zookeeper, properties, owners):
             f"{KAFKA_HOME}/bin/kafka-server-stop.sh": KAFKA_SERVER_STOP,
             f"{KAFKA_HOME}/config/log4j.properties": LOG4J.format(appender=FILE_APPENDER),
             # The comment is not UTF-8.
-            KAFKA_CONFIG: "# 配置\n".encode("gbk") + (SERVER_PROPERTIES + properties(number)).encode(),
+            KAFKA_CONFIG: "# 配置\n".encode("gbk") + f"{SERVER_PROPERTIES}broker.id={number}\n".encode(),
             f"{ZOOKEEPER_HOME}/bin/zkServer.sh": ZK_SERVER,
             f"{ZOOKEEPER_HOME}/conf/log4j.properties": LOG4J.format(appender="ConsoleAppender"),
             ZOOKEEPER_CONFIG: ZOO_CFG,
         }
         for path, content in files.items():
             host.run("sh", "-ec", 'mkdir -p "${0%/*}"; cat > "$0"', path, input=content)
-        host.sh(f"""chmod +x {KAFKA_HOME}/bin/* {ZOOKEEPER_HOME}/bin/*; mkdir {KAFKA_DATA}
-                    for user in {" ".join(owners)}; do id $user || useradd --system $user; done
-                    chown -R {owners[0]}: {KAFKA_HOME} {KAFKA_DATA}
-                    chown -R {owners[1]}: {ZOOKEEPER_HOME} {ZOOKEEPER_DATA}""")
-
-
-def file_listing(hosts):
-    """Describes Apache's files, apart from those that its servers write."""
-    return [
-        host.sh(
-            f"find {KAFKA_HOME} {ZOOKEEPER_HOME} /etc/systemd/system/{{kafka,zookeeper}}.service -name logs -prune -o "
-            "-type f ! -name '*.dynamic.next' -printf '%p %s %T@ %u %m\\n' 2> /dev/null | sort || true"
-        )
-        for host in hosts
-    ]
+        host.sh(f"chmod +x {KAFKA_HOME}/bin/* {ZOOKEEPER_HOME}/bin/*; mkdir {KAFKA_DATA}")
