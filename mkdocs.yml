@@ -108,6 +108,7 @@ nav:
       - internals/replication.md
       - internals/storage.md
       - internals/consumer-groups.md
+      - internals/zookeeper.md
       - internals/durability.md
       - internals/testing.md
       - internals/extending.md
