@@ -97,6 +97,7 @@ nav:
       - reference/restarts.md
       - reference/recovery.md
       - reference/limits.md
+      - reference/known-issues.md
       - reference/compatibility.md
       - reference/differences.md
       - reference/apache-fixes.md
