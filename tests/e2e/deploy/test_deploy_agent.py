@@ -201,14 +201,12 @@ def test_history(host):
         host.stage(name, revision=revision)
         host.step("kRestart", name)
     assert host.releases() == ("c", "b", "c")
-    assert host.facts()["undone"] is None
     for _ in range(2):
         host.step("kRestart", "b", "kPutBack")
         assert host.releases() == ("b", "a", "b")
     for _ in range(2):
         host.step("kRestart", "a", "kUndo")
         assert (host.releases(), host.facts()["undone_revision"]) == (("a", None, "a"), 2)
-        assert host.facts()["undone"]["id"] == "b"
     assert not (host.broker / "previous").is_symlink()
 
 

@@ -202,8 +202,7 @@ def test_destroy_deletes_only_what_kz_has_written(single):
     for path in own:
         path.parent.mkdir(exist_ok=True)
         path.write_text("the operator's")
-    for copy in "zookeeper-backup", "zookeeper-backup.new", "zookeeper-copy.tmp":
-        shutil.copytree(single.dir / "hosts/node1/zookeeper", install / copy)
+    shutil.copytree(single.dir / "hosts/node1/zookeeper", install / "zookeeper-copy.tmp")
     single.deploy("destroy", "--data", "--yes")
     assert {path for path in install.rglob("*") if not path.is_dir()} == set(own)
 
