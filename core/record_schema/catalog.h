@@ -48,9 +48,15 @@ struct SubjectChange {
 
 // Not a Failure, because callers fetch the missing schema and try again.
 struct LookupError {
+  enum class Cause : uint8_t {
+    kInvalid,      // the schema does not exist or is invalid, or the data does not fit it
+    kNotLookedUp,  // nobody was asked, and the data may only look as if it named a schema
+    kUnavailable,  // the schema may exist, but could not be fetched
+  };
   std::string message{};
   // Set if the lookup may succeed after this schema has been fetched. It is the one looked up, or a reference.
   std::optional<SchemaKey> missing{};
+  Cause cause = Cause::kInvalid;
 };
 
 class SchemaCatalog {
@@ -63,7 +69,9 @@ class SchemaCatalog {
 
   void add(const SchemaKey& key, RegisteredSchema schema);
   // Makes lookups that need the schema fail with this reason, until it is added.
-  void add_failure(const SchemaKey& key, std::string reason) { failures_[key] = std::move(reason); }
+  void add_failure(const SchemaKey& key, std::string reason, LookupError::Cause cause = {}) {
+    failures_[key] = {.message = std::move(reason), .cause = cause};
+  }
   // Random data that starts with a zero byte can name any id, so callers must stop fetching when this grows large.
   size_t failure_count() const { return failures_.size(); }
 
@@ -91,7 +99,7 @@ class SchemaCatalog {
   void delete_versions(const std::string& subject, int32_t first, int32_t last);
 
   std::map<SchemaKey, std::shared_ptr<Entry>> entries_;
-  std::map<SchemaKey, std::string> failures_;
+  std::map<SchemaKey, LookupError> failures_;
   std::map<std::string, Versions> subjects_;
   // The entries that have a codec, oldest first, each with its share of cached_bytes_.
   std::deque<std::pair<std::weak_ptr<Entry>, size_t>> cached_;

@@ -31,7 +31,17 @@ bool part_matches(const admin::RecordFilter& filter, const std::optional<std::st
   return (json->starts_with('"') || json->contains('\\')) && text_matches(filter, unescaped_json(*json));
 }
 
+bool schema_is_unavailable(const schema::DecodedPart& part) {
+  return part.error && part.error->cause == schema::LookupError::Cause::kUnavailable;
+}
+
 }  // namespace
+
+Fallible<void> SelectedRecord::check_schema_of(const schema::FieldPath& field) const {
+  const auto& error = field.of_key() ? decoded.key.error : decoded.value.error;
+  if (error && error->cause != schema::LookupError::Cause::kInvalid) return failure(error->message);
+  return {};
+}
 
 admin::AdminResult<void> ContentFilter::add(admin::RecordCondition condition) {
   const auto field = std::exchange(condition.field, admin::RecordCondition::Field::kValue);
@@ -40,9 +50,11 @@ admin::AdminResult<void> ContentFilter::add(admin::RecordCondition condition) {
   return {};
 }
 
-bool ContentFilter::accepts(const SelectedRecord& record) const {
+Fallible<bool> ContentFilter::accepts(const SelectedRecord& record) const {
   using enum admin::RecordCondition::Field;
   const admin::Record& stored = record.stored;
+  const schema::DecodedRecord& decoded = record.decoded;
+  Fallible<bool> result = true;  // one condition that is certainly false decides, even if another is unknown
   for (const auto& text : texts_) {
     const admin::RecordFilter& filter = text.second;
     const auto covers = [&](auto field) { return text.first == kAny || text.first == field; };
@@ -50,20 +62,28 @@ bool ContentFilter::accepts(const SelectedRecord& record) const {
       return text_matches(filter, header.key) || text_matches(filter, header.value);
     };
     // A condition on the key alone may also name its stored bytes, which are what identifies a record.
-    if (!(covers(kKey) && part_matches(filter, stored.key, record.decoded.key.json)) &&
-        !(text.first == kKey && text_matches(filter, stored.key)) &&
-        !(covers(kValue) && part_matches(filter, stored.value, record.decoded.value.json)) &&
-        !(covers(kHeader) && std::ranges::any_of(stored.headers, in_header))) {
+    if ((covers(kKey) && part_matches(filter, stored.key, decoded.key.json)) ||
+        (text.first == kKey && text_matches(filter, stored.key)) ||
+        (covers(kValue) && part_matches(filter, stored.value, decoded.value.json)) ||
+        (covers(kHeader) && std::ranges::any_of(stored.headers, in_header))) {
+      continue;
+    }
+    const bool value_unknown = covers(kValue) && schema_is_unavailable(decoded.value);
+    if (!value_unknown && !(covers(kKey) && schema_is_unavailable(decoded.key))) return false;
+    result = failure((value_unknown ? decoded.value : decoded.key).error->message);
+  }
+  schema::RecordFields json = record.fields();
+  for (const schema::FieldCondition& field : fields_) {
+    // Nothing is known about the fields of such a part, not even that they are missing.
+    const bool undecoded =
+        field.path().of_key() ? decoded.key.error && !decoded.key_may_be_long : decoded.value.error.has_value();
+    if (const auto known = record.check_schema_of(field.path()); !known) {
+      result = std::unexpected(known.error());
+    } else if (undecoded || !field.accepts(json)) {
       return false;
     }
   }
-  schema::RecordFields json = record.fields();
-  return std::ranges::all_of(fields_, [&](const schema::FieldCondition& field) {
-    // Nothing is known about the fields of such a part, not even that they are missing.
-    const bool undecoded = field.path().of_key() ? record.decoded.key.error && !record.decoded.key_may_be_long
-                                                 : record.decoded.value.error.has_value();
-    return !undecoded && field.accepts(json);
-  });
+  return result;
 }
 
 size_t ContentFilter::cost_per_byte() const {

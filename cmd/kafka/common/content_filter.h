@@ -21,6 +21,8 @@ struct SelectedRecord {
   const std::optional<std::string>& key() const { return decoded.key.json ? decoded.key.json : stored.key; }
   const std::optional<std::string>& value() const { return decoded.value.json ? decoded.value.json : stored.value; }
   schema::RecordFields fields() const { return {key(), value()}; }
+  // Fails if the field is unknown, because the schema of its part was not obtained.
+  Fallible<void> check_schema_of(const schema::FieldPath& field) const;
 };
 
 // A record must satisfy all conditions.
@@ -31,7 +33,8 @@ class ContentFilter {
   void add(schema::FieldCondition condition) { fields_.push_back(std::move(condition)); }
 
   bool empty() const { return texts_.empty() && fields_.empty(); }
-  bool accepts(const SelectedRecord& record) const;
+  // Fails if the result depends on a schema that was not obtained.
+  Fallible<bool> accepts(const SelectedRecord& record) const;
   // As in RecordFilter. It also accounts for the memory that parsing JSON takes.
   size_t cost_per_byte() const;
 

@@ -64,6 +64,11 @@ Fallible<void> encode_in_place(const schema::ChosenSchema& schema, const char* p
   return {};
 }
 
+schema::LookupError::Cause lookup_cause(const SchemaFailure& error) {
+  using enum schema::LookupError::Cause;
+  return error.may_exist() ? kUnavailable : error.kind == SchemaFailure::Kind::kNoSource ? kNotLookedUp : kInvalid;
+}
+
 }  // namespace
 
 std::optional<schema::SchemaKey> registered_schema_key(std::string_view name, const std::string& default_subject) {
@@ -106,7 +111,6 @@ std::optional<schema::DecodedRecord> RecordSchemas::decode(const admin::Record& 
   if (!repeating_ && (wall_ms() >= expiry_ms_ || bytes_ > kCatalogBytesMax)) {
     catalog_ = {};
     outage_.reset();
-    unavailable_.clear();
     expiry_ms_ = wall_ms() + kCatalogLifetimeMs;
     bytes_ = 0;
   }
@@ -123,7 +127,8 @@ std::optional<schema::DecodedRecord> RecordSchemas::decode(const admin::Record& 
         part.error->missing->text() + ": " +
         (outage_ ? outage_->reason
                  : fmt::format("not requested, because {} other schemas were not found", catalog_.failure_count()));
-    if (&part == &decoded.value && !outage_) unavailable_ = part.error->message;
+    using enum schema::LookupError::Cause;
+    part.error->cause = outage_ ? lookup_cause(*outage_) : &part == &decoded.value ? kUnavailable : kNotLookedUp;
     return false;
   };
   // Binary keys are common, and must not use up the fetches that the values need.
@@ -144,7 +149,7 @@ std::optional<Fallible<schema::ChosenSchema>> RecordSchemas::choose(const schema
 Task<void> RecordSchemas::fetch(SchemaStore& store) {
   if (!missing_) co_return;
   const schema::SchemaKey key = *std::exchange(missing_, std::nullopt);
-  if (outage_) co_return catalog_.add_failure(key, outage_->reason);
+  if (outage_) co_return catalog_.add_failure(key, outage_->reason, lookup_cause(*outage_));
   const int64_t started_ms = wall_ms();
   auto fetched = co_await store.get(key);
   // The wait does not age the catalog. With a slow registry, it would expire before it reached kSchemaFailuresMax.
@@ -155,8 +160,7 @@ Task<void> RecordSchemas::fetch(SchemaStore& store) {
   }
   using enum SchemaFailure::Kind;
   if (fetched.error().kind == kNoSource || fetched.error().kind == kOutage) outage_ = fetched.error();
-  if (fetched.error().may_exist()) unavailable_ = fetched.error().reason;
-  catalog_.add_failure(key, fetched.error().reason);
+  catalog_.add_failure(key, fetched.error().reason, lookup_cause(fetched.error()));
 }
 
 }  // namespace kz::cmd

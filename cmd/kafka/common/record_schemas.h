@@ -33,8 +33,6 @@ class RecordSchemas {
   std::optional<Fallible<schema::ChosenSchema>> choose(const schema::SchemaKey& key);
   // Fetches the schema that the last call lacked, if any. A failure shows in the result of the repeated call.
   Task<void> fetch(SchemaStore& store);
-  // Why a schema that may exist was not fetched, or "".
-  const std::string& unavailable() const { return unavailable_; }
 
   schema::DecodeOptions options;
 
@@ -42,7 +40,6 @@ class RecordSchemas {
   schema::SchemaCatalog catalog_;
   std::optional<schema::SchemaKey> missing_;
   std::optional<SchemaFailure> outage_;  // while it is set, no request is sent
-  std::string unavailable_;
   int64_t expiry_ms_ = 0;
   size_t bytes_ = 0;
   bool repeating_ = false;  // the last call of decode() lacked a schema

@@ -318,7 +318,10 @@ Done narrow_to_tail(Tool& tool, int64_t count, ContentDecoder& decoder, admin::S
     for (admin::Record& record : records) {
       if (count == 0) {
         start.emplace(record.partition, record.offset + 1);  // the newest record of its partition that is not needed
-      } else if (!decoder.has_filter() || decoder.select(std::move(record))) {
+      } else if (decoder.has_filter()) {
+        KZ_TRY(const auto selected, decoder.select(std::move(record)));
+        if (selected) --count;
+      } else {
         --count;
       }
     }
@@ -382,7 +385,7 @@ Done scan_and_print(Tool& tool, const ConsumeSettings& plan, ContentDecoder& dec
       fmt::print(stderr, "kz consume: retention deleted {} offsets before they were read\n", expired);
     }
     for (admin::Record& record : records) {
-      if (printer.count() < plan.limit) printer.print_if_selected(decoder, std::move(record));
+      if (printer.count() < plan.limit) KZ_RETURN_IF_ERROR(printer.print_if_selected(decoder, std::move(record)));
     }
     tool.out.flush();
     left_out.report(tool, plan.topics[current], scan);
@@ -437,7 +440,8 @@ const Command kConsumeCommand{
         "It joins no consumer group without --group, and never creates the topic. With -o jsonl nothing is lost: text "
         "that is not UTF-8 becomes {\"base64\": ...}, and `kz produce --input jsonl` restores the records.\n\n"
         "Avro, Protobuf and JSON Schema records are shown as JSON, except with -o json and -o jsonl. Filters see that "
-        "JSON. A record that cannot be decoded is shown as bytes, with the reason.\n\n"
+        "JSON. A record that cannot be decoded is shown as bytes, with the reason. If a filter or a field needs a "
+        "schema that is unavailable, it stops before that record with status 1.\n\n"
         "If a partition is offline, it prints the others, names that partition and exits with status 1.",
     .options = kConsumeOptions,
     .grammar = Grammar::kPlain,

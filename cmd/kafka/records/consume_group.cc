@@ -94,11 +94,12 @@ Done consume_in_group(Tool& tool, const std::vector<std::string>& topics, const 
   client::RecordReader reader(true, admin::kUncompressedBatchBytesMax);
   const auto print_chunk = [&](client::FetchedChunk& chunk) -> Done {
     if (!follow) chunk.next = std::min(chunk.next, ends[chunk.tp]);
+    Done printed;
     const auto write = [&](const client::ConsumedRecord& record) {
-      if (printer.count() == limit || end_signal() != 0) return false;
+      if (!printed || printer.count() == limit || end_signal() != 0) return false;
       if (selection.filter.accepts(record))
-        printer.print_if_selected(decoder, admin::Record::copy_of(chunk.tp, record));
-      return true;
+        printed = printer.print_if_selected(decoder, admin::Record::copy_of(chunk.tp, record));
+      return printed.has_value();
     };
     const auto flush = [&] {
       tool.out.flush();
@@ -106,7 +107,7 @@ Done consume_in_group(Tool& tool, const std::vector<std::string>& topics, const 
     };
     const auto intact = source.read(chunk, reader, {write, flush});
     if (!intact) return std::unexpected(message_only_error(intact.error().text()));
-    return {};
+    return printed;
   };
 
   // A log that was truncated or created again may never reach its former end.

@@ -24,6 +24,13 @@ admin::RecordCondition or_names_schema(admin::RecordCondition condition) {
   return {admin::RecordCondition::Field::kAny, Match::kRegex, std::move(regex), condition.ignore_case};
 }
 
+std::unexpected<ToolError> stopped_before(const admin::Record& record, const Failure& cause) {
+  return std::unexpected(message_only_error(
+      fmt::format("stopped before {}-{}@{}: {}", record.topic, record.partition, record.offset,
+                  escape_to_one_line(cause.text())),
+      "repeat the command when the schema is available; if the topic uses no schemas, add --decode none"));
+}
+
 std::expected<ContentDecoder, ToolError> ContentDecoder::open(Tool& tool, const std::string& topic,
                                                               ContentFilter filter, bool output_needs_json) {
   ContentDecoder decoder;
@@ -37,10 +44,12 @@ std::expected<ContentDecoder, ToolError> ContentDecoder::open(Tool& tool, const 
   return decoder;
 }
 
-std::optional<SelectedRecord> ContentDecoder::select(admin::Record record) {
+std::expected<std::optional<SelectedRecord>, ToolError> ContentDecoder::select(admin::Record record) {
   SelectedRecord shown{std::move(record)};
   if (source_) shown.decoded = source_->decode(shown.stored);
-  if (filter_.empty() || filter_.accepts(shown)) return shown;
+  const Fallible<bool> accepted = filter_.accepts(shown);
+  if (!accepted) return stopped_before(shown.stored, accepted.error());
+  if (*accepted) return shown;
   report_problem(shown);  // it might have matched
   return std::nullopt;
 }

@@ -14,6 +14,9 @@ namespace kz::cmd {
 // not copy the plain records that ContentFilter would reject.
 admin::RecordCondition or_names_schema(admin::RecordCondition condition);
 
+// The error that ends kz consume before a record whose schema it needs.
+std::unexpected<ToolError> stopped_before(const admin::Record& record, const Failure& cause);
+
 class ContentDecoder {
  public:
   // Applies the options --decode, --key-schema and so on. Unless `output_needs_json` is set, it decodes only for the
@@ -22,8 +25,8 @@ class ContentDecoder {
                                                        bool output_needs_json);
 
   bool has_filter() const { return !filter_.empty(); }
-  // Returns nullopt if the filter rejects the record. A part that cannot be decoded is not an error.
-  std::optional<SelectedRecord> select(admin::Record record);
+  // Returns nullopt if the filter rejects the record. Fails only if the filter needs a schema that was not obtained.
+  std::expected<std::optional<SelectedRecord>, ToolError> select(admin::Record record);
   // Prints the record's problem to standard error. Only the first few distinct problems are printed.
   void report_problem(const SelectedRecord& record);
 

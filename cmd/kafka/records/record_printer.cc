@@ -32,10 +32,11 @@ void put_record_field(Output& out, const std::optional<std::string>& field, Tone
 
 // Returns the text for a sequence, or nullopt if it is invalid. The letters are kcat's and rpk's.
 std::optional<std::string> expand_sequence(std::string_view sequence, const SelectedRecord& shown,
-                                           schema::RecordFields& fields) {
+                                           schema::RecordFields& fields, std::vector<schema::FieldPath>* named) {
   const admin::Record& record = shown.stored;
   if (sequence.starts_with("%{") && sequence.ends_with('}')) {
     const auto path = schema::FieldPath::parse(sequence.substr(2, sequence.size() - 3));
+    if (path && named != nullptr) named->push_back(*path);
     return path ? std::optional(path->text(fields)) : std::nullopt;
   }
   if (sequence == "%v" || sequence == "%s") return shown.value().value_or("");
@@ -53,14 +54,15 @@ std::optional<std::string> expand_sequence(std::string_view sequence, const Sele
   return std::nullopt;
 }
 
-// The error is the first invalid sequence.
-Fallible<std::string> expand_format_string(std::string_view rest, const SelectedRecord& shown) {
+// The error is the first invalid sequence. Adds the fields that the string names to `named`, unless that is null.
+Fallible<std::string> expand_format_string(std::string_view rest, const SelectedRecord& shown,
+                                           std::vector<schema::FieldPath>* named = nullptr) {
   std::string out;
   schema::RecordFields fields = shown.fields();
   for (size_t at = 0; (at = rest.find_first_of("%\\")) != std::string_view::npos;) {
     const size_t brace = rest.substr(at).starts_with("%{") ? rest.find('}', at) : std::string_view::npos;
     const std::string_view sequence = rest.substr(at, brace == std::string_view::npos ? 2 : brace + 1 - at);
-    const auto text = expand_sequence(sequence, shown, fields);
+    const auto text = expand_sequence(sequence, shown, fields, named);
     if (!text) return failure(std::string(sequence));
     out.append(rest.substr(0, at)).append(*text);
     rest.remove_prefix(at + sequence.size());
@@ -79,6 +81,7 @@ Fallible<void> check_format_string(std::string_view format_string) {
 void RecordPrinter::use_format_string(std::string format_string) {
   style_ = Style::kFormatString;
   format_string_ = std::move(format_string);
+  expand_format_string(format_string_, {}, &format_fields_).value();
 }
 
 RecordPrinter::RecordPrinter(Output& out, std::string_view format, bool show_topic)
@@ -118,11 +121,15 @@ void RecordPrinter::print_text(const SelectedRecord& shown) {
   out_.put("\n");
 }
 
-void RecordPrinter::print_if_selected(ContentDecoder& decoder, admin::Record record) {
-  const std::optional<SelectedRecord> shown = decoder.select(std::move(record));
-  if (!shown) return;
+Done RecordPrinter::print_if_selected(ContentDecoder& decoder, admin::Record record) {
+  KZ_TRY(const std::optional<SelectedRecord> shown, decoder.select(std::move(record)));
+  if (!shown) return {};
+  for (const schema::FieldPath& field : style_ == Style::kFormatString ? format_fields_ : fields_) {
+    if (const auto known = shown->check_schema_of(field); !known) return stopped_before(shown->stored, known.error());
+  }
   if (style_ != Style::kText) decoder.report_problem(*shown);
   print(*shown);
+  return {};
 }
 
 void RecordPrinter::print(const SelectedRecord& shown) {

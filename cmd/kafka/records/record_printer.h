@@ -28,8 +28,9 @@ class RecordPrinter {
   // The JSON formats are exact copies. The others show the decoded key and value.
   bool shows_decoded() const { return style_ != Style::kJson && style_ != Style::kJsonLines; }
   void print(const SelectedRecord& shown);
-  // Decodes the record, and prints it unless the decoder's filter rejects it.
-  void print_if_selected(ContentDecoder& decoder, admin::Record record);
+  // Decodes the record, and prints it unless the decoder's filter rejects it. Fails, and prints nothing, if the filter
+  // or a selected field needs a schema that was not obtained.
+  Done print_if_selected(ContentDecoder& decoder, admin::Record record);
   // Call after the last record, unless reading failed. Closes the array of the json format.
   void finish();
   int64_t count() const { return count_; }
@@ -43,7 +44,7 @@ class RecordPrinter {
   Style style_ = Style::kValue;
   bool show_topic_;
   std::string format_string_;
-  std::vector<schema::FieldPath> fields_;
+  std::vector<schema::FieldPath> fields_, format_fields_;
   int64_t count_ = 0;
 };
 

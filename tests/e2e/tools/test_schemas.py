@@ -156,6 +156,40 @@ def test_a_rejected_schema_does_not_block_the_others(dev, topic, tmp_path):
     assert result.stdout.endswith('{"n":1}\n') and "HTTP status 403; check the client property bearer" in result.stderr
 
 
+@pytest.mark.parametrize("status", [503, 403])
+@pytest.mark.parametrize(
+    "options", [("--where", "n > 0"), ("--grep", '"n"'), ("--fields", "n"), ("--format", r"%{n}\n")], ids=lambda o: o[0]
+)
+def test_a_group_keeps_the_record_whose_schema_is_unavailable(dev, topic, options, status):
+    create(dev, topic, binary_records(b"\0\0\0\0\1\2", b"\0\0\0\0\2\4", b"\0\0\0\0\1\6"))
+    with Registry() as registry:
+        registry.register("a", {"schema": COUNTER})
+        registry.register("b", {"schema": COUNTER})
+        registry.statuses["/schemas/ids/2"] = status
+        command = topic, "--schema-registry", registry.url, *options
+        for selection in ((), ("--group", topic)):
+            result = dev.tool("consume", *command, *selection, check=1)
+            assert result.stdout in ("1\n", '{"n":1}\n') and f"stopped before {topic}-0@1: schema 2" in result.stderr
+        registry.statuses.clear()
+        assert consume(dev, *command, "--group", topic) in (["2", "3"], ['{"n":2}', '{"n":3}'])
+
+
+def test_only_a_filter_that_needs_the_schema_stops(own_dev):
+    records = [{"key": key, "value": binary(b"\0\0\0\0\1\2")} for key in ("ann", "bob")]
+    create(own_dev, "t", "\n".join(map(json.dumps, records)))
+    down = "t", "--schema-registry", f"http://127.0.0.1:{kzlib.free_port()}", "--format", r"%o\n"
+    assert own_dev.tool("consume", *down, "--key", "bob", check=0).stdout == "1\n"
+    assert "t-0@1" in own_dev.tool("consume", *down, "--key", "bob", "--where", "n = 1", check=1).stderr
+    assert "t-0@1" in own_dev.tool("consume", *down, "--where", "n = 1", "--tail", 1, check=1).stderr
+    # Without any source of schemas, the values may be plain bytes. Those have a text, but no fields.
+    own_dev.tool("consume", "t", "--grep", "absent", check=0)
+    assert "there is no topic _schemas" in own_dev.tool("consume", "t", "--where", "n = 1", check=1).stderr
+
+
+def record_of(name, field="order"):
+    return {"type": "record", "name": name, "fields": [{"name": field, "type": "string"}]}
+
+
 def test_arbitrary_data_causes_few_requests(dev, topic):
     create(dev, topic, binary_records(*(b"\0" + (100 + i).to_bytes(4, "big") for i in range(1000))))
     with Registry() as registry:

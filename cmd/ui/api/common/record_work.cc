@@ -70,10 +70,12 @@ struct RecordWork::State {
     for (schema::DecodedPart* part : {&decoded->key, &decoded->value})
       too_large |= limit_decoded(*part, kMatchStepsMax / filter.cost_per_byte(), "for this filter");
     const SelectedRecord record{std::move(stored), std::move(*decoded)};
-    if (filter.accepts(record)) return true;
+    const Fallible<bool> accepted = filter.accepts(record);
+    if (accepted.value_or(false)) return true;
+    if (!accepted && incomplete.empty()) incomplete = accepted.error().text();
     const std::string problem = record.decoded.problem();
     if (problem.empty()) return false;
-    if (incomplete.empty()) incomplete = too_large ? problem : schemas.unavailable();
+    if (too_large && incomplete.empty()) incomplete = problem;
     if (unsearched.empty()) {
       unsearched = fmt::format("the content of records that cannot be decoded, such as offset {} of partition {} ({})",
                                record.stored.offset, record.stored.partition, problem);
