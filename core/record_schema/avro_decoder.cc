@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <bit>
 
 #include "core/bytes/reader.h"
@@ -10,6 +11,16 @@
 
 namespace kz::schema {
 namespace {
+
+// Whether encode_avro() accepts this kind of JSON value for the type. `first` is the value's first character.
+bool takes_json_kind(const AvroType& type, char first) {
+  using enum AvroType::Kind;
+  const bool is_string = first == '"', is_number = first == '-' || (first >= '0' && first <= '9');
+  if (type.time || type.decimal) return is_string || is_number;
+  if (type.kind == kRecord || type.kind == kMap) return first == '{';
+  if (type.kind == kString || type.kind == kBytes || type.kind == kEnum || type.kind == kFixed) return is_string;
+  return is_number && (type.kind == kInt || type.kind == kLong || type.kind == kFloat || type.kind == kDouble);
+}
 
 // The methods return false after they have set error_.
 class AvroDecoder {
@@ -112,9 +123,26 @@ class AvroDecoder {
     if (index < 0 || index >= (is_enum ? std::ssize(type.symbols) : std::ssize(type.children))) {
       return reject(fmt::format("{} has no index {}", is_enum ? type.name : "the union", index));
     }
-    if (!is_enum) return content(*type.children[static_cast<size_t>(index)], depth);
+    if (!is_enum) return branch(type, *type.children[static_cast<size_t>(index)], depth);
     kafka::json_string(out_, type.symbols[static_cast<size_t>(index)]);
     return true;
+  }
+
+  bool branch(const AvroType& type, const AvroType& chosen, int depth) {
+    const size_t start = out_.size();
+    if (!content(chosen, depth)) return false;
+    const std::string_view json = std::string_view(out_).substr(start);
+    const auto could_mean = [&](const AvroType* other) {
+      budget_.spend_on_search(1, other->name);
+      const bool names_it = json.starts_with("{\"") && json.substr(2).starts_with(other->name) &&
+                            json.substr(2 + other->name.size()).starts_with('"');
+      return names_it || (other != &chosen && takes_json_kind(*other, out_[start]));
+    };
+    if (std::ranges::any_of(type.children, could_mean)) {
+      budget_.spend(json.size() / 16);
+      out_.insert(start, "{" + Json{Json::Kind::kString, {}, chosen.name}.serialize() + ":").append(1, '}');
+    }
+    return !budget_.exhausted() || reject(WorkBudget::kError);
   }
 
   bool record(const AvroType& type, int depth) {

@@ -1,7 +1,7 @@
 // Decodes Avro's binary encoding to JSON. Source: "Binary Encoding" in the Avro 1.12 specification.
 //
-// Unlike in Avro's own JSON encoding, a union is just its value, bytes are base64, and logical types have their text
-// forms. A decimal is a string, so that no JSON parser rounds it.
+// Unlike in Avro's own JSON encoding, bytes are base64, logical types have their text forms, and a union names its
+// branch only if the value could belong to another one. A decimal is a string, so that no JSON parser rounds it.
 #pragma once
 #include "core/base/failure.h"
 #include "core/record_schema/avro_schema.h"

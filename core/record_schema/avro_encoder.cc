@@ -251,11 +251,11 @@ class AvroEncoder {
       }
       return false;
     };
-    if (any_fits(true) || (json.is(Json::Kind::kString) && any_fits(false))) return true;
     const bool is_wrapper = json.is(Json::Kind::kObject) && json.items.size() == 1 && !context.is_default;
     for (size_t i = 0; is_wrapper && i < type.children.size() && !exhausted(); ++i) {
       if (json.items[0].name == type.children[i]->name && fits(i, json.items[0], false, Rounding::kAny)) return true;
     }
+    if (any_fits(true) || (json.is(Json::Kind::kString) && any_fits(false))) return true;
     std::tie(error_, expected_, actual_) = std::move(best);
     return false;
   }

@@ -190,6 +190,30 @@ def record_of(name, field="order"):
     return {"type": "record", "name": name, "fields": [{"name": field, "type": "string"}]}
 
 
+@pytest.mark.parametrize(
+    "branches, data, shown",
+    [
+        ((record_of("Paid"), record_of("Refunded")), b"\2\4A7", '{"Refunded":{"order":"A7"}}'),
+        (({"type": "map", "values": record_of("R")}, "R"), b"\2\4A7", '{"R":{"order":"A7"}}'),
+        (("string", {"type": "enum", "name": "E", "symbols": ["A"]}), b"\2\0", '{"E":"A"}'),
+        (("string", "bytes"), b"\2\2x", '{"bytes":"eA=="}'),
+        (("int", "long"), b"\2\2", '{"long":1}'),
+        (({"type": "int", "logicalType": "date"}, "long"), b"\2\2", '{"long":1}'),
+        (("string", "float"), b"\2\0\0\x80\x7f", '{"float":"Infinity"}'),
+        (("string", record_of("R", "string")), b"\2\2x", '{"R":{"string":"x"}}'),
+        (("null", "string", "long", record_of("R")), b"\6\2x", '{"order":"x"}'),
+        (("null", "string", "long"), b"\4\2", "1"),
+    ],
+)
+def test_an_avro_union_keeps_its_branch(dev, topic, tmp_path, branches, data, shown):
+    (schema := tmp_path / "value.avsc").write_text(json.dumps({"type": "array", "items": branches}))
+    create(dev, topic, binary_records(b"\2" + data + b"\0"))
+    assert consume(dev, topic, "--value-schema", schema) == [f"[{shown}]"]
+    dev.tool("produce", topic, "--value-schema", schema, input=f"[{shown}]", check=0)
+    original, copy = stored(consume(dev, topic, "-o", "jsonl"))
+    assert copy == original
+
+
 def test_arbitrary_data_causes_few_requests(dev, topic):
     create(dev, topic, binary_records(*(b"\0" + (100 + i).to_bytes(4, "big") for i in range(1000))))
     with Registry() as registry:
