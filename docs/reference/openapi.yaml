@@ -468,6 +468,7 @@ paths:
   /api/clusters/{cluster}/topics/{topic}/download:
     get:
       summary: Download the stored records, one Record per line
+      description: The oldest record comes first. With order=newest, the file ends at from_offset or from_time instead of starting there.
       x-permission: read
       parameters:
       - {$ref: '#/components/parameters/cluster'}
@@ -486,7 +487,6 @@ paths:
       - {$ref: '#/components/parameters/from_offset'}
       - {$ref: '#/components/parameters/from_time'}
       - {$ref: '#/components/parameters/cursor'}
-      - {name: limit, in: query, description: 'Default: all records.', schema: {type: integer}}
       responses:
         '200': {description: OK, content: {application/jsonl: {schema: {type: string}}}}
         default: {$ref: '#/components/responses/Error'}

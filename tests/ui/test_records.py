@@ -55,6 +55,17 @@ def test_paging_and_seeking(ui, cluster, new_topic):
     shows(ui, [115, 117, 119])
 
 
+def test_a_topic_restored_from_a_download_ends_with_the_same_values(ui, cluster, new_topic):
+    changes = [("ann", "old"), ("bob", "old"), ("ann", "new"), ("bob", None)]
+    shop.produce(cluster.bootstrap, new_topic, [{"key": key, "value": value, "partition": 0} for key, value in changes])
+    expect(ui.open(f"topics/{new_topic}").cells("Records", OFFSET)).to_have_text(["3", "2", "1", "0"])
+    with ui.page.expect_download() as download:
+        ui.follow("Download")
+    cluster.create_topic(copy := f"{new_topic}-copy")
+    cluster.tool("produce", copy, "--input", "jsonl", download.value.path(), check=0)
+    assert stored(cluster, copy) == stored(cluster, new_topic) != []
+
+
 def test_search_and_download(ui, cluster, new_topic):
     numbered(cluster, new_topic, range(700))
     ui.open(f"topics/{new_topic}").fill({"Search records": r"^n\d77$", "Match": "Regex"})
@@ -64,7 +75,7 @@ def test_search_and_download(ui, cluster, new_topic):
     with ui.page.expect_download() as download:
         ui.follow("Download")
     assert [json.loads(line)["value"] for line in pathlib.Path(download.value.path()).read_text().splitlines()] == [
-        f"n{i}" for i in range(677, 77, -100)
+        f"n{i}" for i in range(177, 700, 100)
     ]
 
     # The request is held back, because the search would end before anyone could cancel it.

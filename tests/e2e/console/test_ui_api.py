@@ -188,6 +188,13 @@ def test_records(api, topic):
     with api.open("GET", route + "download", order="oldest") as response:
         lines = [json.loads(line) for line in response]
     assert len(lines) == 11 and lines[0] == first and lines[10] == {**first, "offset": 10}
+    for query, selected in (
+        ({}, lines),
+        ({"order": "newest", "from_offset": 3}, lines[:4]),
+        ({"order": "oldest", "from_offset": 3}, lines[3:]),
+    ):
+        with api.open("GET", route + "download", **query) as response:
+            assert [json.loads(line) for line in response] == selected
 
 
 def test_produced_records_are_partitioned_as_in_java_and_a_rejection_counts_the_stored_ones(api, cluster, topic):

@@ -202,20 +202,20 @@ Response tail_records(Call& call) {
   }
 }
 
-// A file must be complete, so a partition or a record that cannot be read fails the download.
+// A file must be complete, so a partition or a record that cannot be read fails the download. It lists the
+// selected records in the order of the log, so that a copy that is produced from it equals the original.
 Response download_records(Call& call) {
   RecordWork work(call);
   admin::ScanOptions options = read_scan(call, work);
-  int64_t remaining = call.query.maybe_integer("limit", 1).value_or(INT64_MAX);
+  if (std::exchange(options.direction, admin::Direction::kForward) == admin::Direction::kBackward)
+    std::swap(options.start, options.stop);
   KZ_CO_TRY(const auto scan, co_await open_scan(call, std::move(options)));
   // The end is not audited if the client disconnects.
   call.change.summary = "Download records of topic " + call.topic;
   call.services.audit_log.record(call.audit_entry(), "started");
   do {
-    const admin::RecordLimits limits = next_limits(remaining);
-    KZ_CO_TRY(const auto records, co_await scan->next(limits));
+    KZ_CO_TRY(const auto records, co_await scan->next(kEventLimits));
     KZ_CO_RETURN_IF_ERROR(work.check_complete());
-    remaining -= std::ssize(records);
     // The response starts with the first record. Until then, a failure is an error response and not a broken file.
     if (records.empty() && !scan->done()) continue;
     if (!call.streaming()) {
@@ -225,7 +225,7 @@ Response download_records(Call& call) {
     std::string lines;
     for (const admin::Record& record : records) lines += json::serialize(json::value_from(record)) + "\n";
     co_await call.write(std::move(lines));
-  } while (!scan->done() && remaining > 0);
+  } while (!scan->done());
   co_return json::value();
 }
 
