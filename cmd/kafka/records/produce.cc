@@ -209,6 +209,11 @@ class RecordSink {
     const std::lock_guard lock(mutex_);
     return first_failed_;
   }
+  // The highest line number of any record that is stored, or may be.
+  uint64_t last_stored() {
+    const std::lock_guard lock(mutex_);
+    return last_stored_;
+  }
   // The first failure that no other record has caused. Its line is 0 if the connection failed while no record was
   // outstanding.
   std::optional<LineError> failure() {
@@ -263,7 +268,9 @@ class RecordSink {
   void count(const client::Delivery& delivery) {
     pending_ -= delivery.records.size();
     if (delivery.ok()) stored_ += delivery.records.size();
-    if (delivery.ok() || delivery.records.empty()) return;
+    if (delivery.records.empty()) return;
+    if (delivery.ok() || delivery.maybe_stored) last_stored_ = std::max(last_stored_, delivery.records.back().token);
+    if (delivery.ok()) return;
     const uint64_t line = delivery.records.front().token;
     first_failed_ = std::min(line, first_failed_.value_or(line));
     const bool cause = delivery.error != kafka::ErrorCode::kOperationNotAttempted;
@@ -278,9 +285,10 @@ class RecordSink {
   size_t buffered_bytes_ = 0;
   size_t pending_ = 0;
   size_t stored_ = 0;
+  uint64_t last_stored_ = 0;
   int waited_after_signal_ms_ = 0;
   std::optional<LineError> failure_;
-  bool failure_is_cause_ = false;  // false for a valid record that failed together with an invalid one
+  bool failure_is_cause_ = false;  // false for a record that failed only because another one did
   std::optional<uint64_t> first_failed_;
   std::optional<LineError> peer_problem_;
   std::unique_ptr<client::Producer> producer_;  // accessed on the reactor only
@@ -312,8 +320,10 @@ class InputFeeder {
     sink_.flush();
     std::string missing;
     if (auto failure = sink_.failure()) {
-      if (const auto first = sink_.first_failed(); first && *first < failure->line) {
-        missing = "; first not stored: " + place(*first);
+      const uint64_t first = std::min(failure->line, sink_.first_failed().value_or(UINT64_MAX));
+      if (first < failure->line) missing = "; first not stored: " + place(first);
+      if (const uint64_t last = sink_.last_stored(); first > 0 && last >= first) {
+        missing += "; batches were already in flight, so some records up to " + place(last) + " may be stored too";
       }
       error_ = std::move(failure->error);
       error_->message = location(failure->line) + plain_error(error_->exception, error_->message);
@@ -421,6 +431,7 @@ std::expected<std::unique_ptr<RecordSink>, ToolError> open_sink(const Parsed& op
   if (!setup) return std::unexpected(setup.error());
   setup->kafka.allow_auto_topic_creation = false;
   setup->kafka.bootstrap_responded = true;
+  setup->producer.stops_at_failure = true;
   return std::make_unique<RecordSink>(config, std::move(*setup), topic);
 }
 
@@ -483,7 +494,7 @@ std::expected<size_t, ToolError> produce_records(Tool& tool, const std::string& 
     return delivered();
   });
   sink->flush();
-  if (done) done = delivered();
+  if (done || sink->failure()) done = delivered();  // only now is it the failure that caused the others
   if (done) return sink->stored();
   done.error().message += fmt::format(" (records stored: {})", sink->stored());
   return std::unexpected(std::move(done.error()));

@@ -117,7 +117,7 @@ bool Producer::send(const ProducerRecord& record) {
     return false;
   }
   if (aborting_) {
-    fail_records(t.name, -1, {info}, ErrorCode::kUnknownServerError, "org.apache.kafka.common.KafkaException",
+    fail_records(t.name, -1, {info}, ErrorCode::kOperationNotAttempted, "org.apache.kafka.common.KafkaException",
                  "Cannot perform send because at least one previous transactional or idempotent request has "
                  "failed with errors.");
     return false;
@@ -343,7 +343,7 @@ void Producer::fail_records(const std::string& name, int32_t partition, std::vec
     if (listener_) listener_(d);
     if (!alive.expired()) released(0, count);
   });
-  abort_transaction();
+  abort_queued();
 }
 
 void Producer::released(size_t bytes, size_t records) {
@@ -480,6 +480,10 @@ void Producer::pump() {
   const auto alive = lifetime_.token();
   expire_batches();
   if (alive.expired()) return;
+  if (aborting_) {
+    return fail_queued(ErrorCode::kOperationNotAttempted, "org.apache.kafka.common.errors.TransactionAbortedException",
+                       "Failing batch since transaction was aborted");
+  }
 
   if (config_.idempotence && producer_id_ < 0) init_producer_id();
 
@@ -524,13 +528,14 @@ void Producer::pump() {
 // former leader may have crashed and never respond. This requires idempotence, which lets the new leader drop
 // duplicates.
 void Producer::reclaim_in_flight(Partition& p, BrokerId leader) {
-  if (!config_.idempotence || aborting_) return;
+  if (!config_.idempotence) return;
   const auto stays = [&](const BatchPtr& batch) { return batch->node == leader || batch->attempts > config_.retries; };
   const auto first = std::stable_partition(p.in_flight.begin(), p.in_flight.end(), stays);
   const std::vector<BatchPtr> taken(first, p.in_flight.end());
   p.in_flight.erase(first, p.in_flight.end());
   for (const BatchPtr& batch : taken) {
     batch->request = 0;
+    batch->maybe_stored = true;
     insert_in_order(p, batch);
   }
 }
@@ -645,14 +650,11 @@ void Producer::fail_queued(ErrorCode code, const std::string& exception, const s
   }
 }
 
-// Called when a record fails. Its transaction, if any, can then only be aborted, so the queued batches fail too.
-void Producer::abort_transaction() {
-  if (!transactions_ || std::exchange(aborting_, true)) return;
-  client_.executor().post(lifetime_.guard([this] {
-    if (!aborting_) return;  // the transaction has ended meanwhile
-    fail_queued(ErrorCode::kUnknownServerError, "org.apache.kafka.common.errors.TransactionAbortedException",
-                "Failing batch since transaction was aborted");
-  }));
+// Called when a record fails. Its transaction, if any, can then only be aborted, so pump() fails the queued batches.
+void Producer::abort_queued() {
+  if (!transactions_ && !config_.stops_at_failure) return;
+  aborting_ = true;
+  schedule_pump();
 }
 
 void Producer::end_transaction(bool commit, std::function<void(Fallible<void>)> done) {
@@ -737,6 +739,7 @@ void Producer::complete(Partition& p, const BatchPtr& batch,
 
 void Producer::retry_or_fail(Partition& p, const BatchPtr& batch, ErrorCode code, const std::string& message) {
   if (metadata_stale(code)) client_.request_metadata();
+  batch->maybe_stored |= kafka::error_retriable(code) && code != ErrorCode::kNotEnoughReplicas;
   const TimePoint at = now();
   const bool late = at - batch->created >= ms(config_.delivery_timeout_ms);
   const bool sequence_gap = bumps_epoch() && code == ErrorCode::kOutOfOrderSequenceNumber;
@@ -763,11 +766,6 @@ void Producer::insert_in_order(Partition& p, const BatchPtr& batch) {
 }
 
 void Producer::requeue(Partition& p, const BatchPtr& batch) {
-  if (aborting_) {
-    return finish(p, batch, ErrorCode::kUnknownServerError,
-                  "org.apache.kafka.common.errors.TransactionAbortedException",
-                  "Failing batch since transaction was aborted", -1);
-  }
   std::erase(p.in_flight, batch);
   const ExponentialBackoff backoff{.initial = ms(config_.retry_backoff_ms), .max = ms(config_.retry_backoff_max_ms)};
   batch->not_before = now() + backoff.delay(batch->attempts - 1);
@@ -818,9 +816,15 @@ void Producer::finish(Partition& p, const BatchPtr& batch, ErrorCode code, std::
   const bool failed = code != ErrorCode::kNone;
   if (!failed) p.acknowledged = now();
   has_delivered_ = has_delivered_ || !failed;
-  if (failed) abort_transaction();
-  Delivery d{p.tp.topic,  p.tp.partition,           code, std::move(exception), std::move(message),
-             base_offset, std::move(batch->records)};
+  if (failed) abort_queued();
+  Delivery d{p.tp.topic,
+             p.tp.partition,
+             code,
+             std::move(exception),
+             std::move(message),
+             base_offset,
+             std::move(batch->records),
+             batch->maybe_stored};
   const size_t count = d.records.size();
   const auto alive = lifetime_.token();
   if (listener_) listener_(d);

@@ -42,6 +42,7 @@ struct ProducerConfig {
   size_t buffer_memory = 33554432;  // batches do not linger while buffered_bytes() is at least this
   bool idempotence = true;          // needs acks -1 and max_in_flight <= 5
   bool ignore_keys = false;
+  bool stops_at_failure = false;   // after a record has failed, all that are not in flight fail too
   std::string transactional_id{};  // enables transactions; requires idempotence
   int32_t transaction_timeout_ms = 60000;
 };
@@ -63,7 +64,7 @@ struct DeliveredRecord {
   int32_t value_bytes = -1;
 };
 // The result for consecutive records of one partition. A failure has the Java exception's full class name and message.
-// Valid records that were rejected because their batch had an invalid one have the error kOperationNotAttempted.
+// Records that failed only because another one did have the error kOperationNotAttempted.
 struct Delivery {
   std::string topic;
   int32_t partition = -1;  // -1 if the records failed before a partition was chosen
@@ -72,6 +73,7 @@ struct Delivery {
   std::string message;
   Offset base_offset = -1;  // -1 with acks=0 and for duplicates
   std::vector<DeliveredRecord> records;
+  bool maybe_stored = false;  // the outcome of an attempt is unknown, so even failed records may be in the log
   bool ok() const { return error == kafka::ErrorCode::kNone; }
 };
 
@@ -114,6 +116,7 @@ class Producer {
     TimePoint not_before;
     uint64_t number = 0;  // the producer-wide index of its first record, which orders batches
     int attempts = 0;
+    bool maybe_stored = false;
     BrokerId node = kNoNode;  // the node that it was last sent to
     uint64_t request = 0;     // the request that carries it; 0 if unsent or reclaimed
     int32_t base_sequence = kafka::kNoSequence;
@@ -190,7 +193,7 @@ class Producer {
   void init_producer_id();
   void on_producer_id(kafka::ErrorCode error, int64_t id, int16_t epoch);
   void fail_queued(kafka::ErrorCode code, const std::string& exception, const std::string& message);
-  void abort_transaction();
+  void abort_queued();
   // Whether the producer continues with a new epoch when a broker rejects its sequence or epoch. A transactional one
   // must abort instead: only its coordinator assigns epochs, and may have given a newer one to another producer.
   bool bumps_epoch() const { return config_.idempotence && !transactions_; }
@@ -207,7 +210,7 @@ class Producer {
   Listener listener_;
   std::function<void()> drained_;
   std::unique_ptr<Transactions> transactions_;
-  bool aborting_ = false;  // a record of this transaction has failed
+  bool aborting_ = false;  // a record has failed, in this transaction or with stops_at_failure
   std::map<std::string, std::unique_ptr<Topic>, std::less<>> topics_;
   Topic* last_topic_ = nullptr;
   size_t buffered_bytes_ = 0;

@@ -46,6 +46,21 @@ def test_produce_names_the_invalid_line_of_a_batch(dev, topic):
     assert "(records stored: 0; first not stored: standard input, line 1)" in error
 
 
+def test_produce_stores_nothing_after_a_rejected_record(dev, topic):
+    dev.create_topic(topic, 1, "--config", "max.message.bytes=50000")
+    lines = "line\n" * 10_000 + "x" * 60_000 + "\n" + "line\n" * 100_000
+    error = dev.tool("produce", topic, input=lines, check=1).stderr
+    assert "standard input, line 10001: " in error and "(records stored: 10000)" in error
+    assert stored(dev, topic) == 10_000
+
+
+def test_produce_says_that_a_later_line_was_in_flight(dev, topic):
+    dev.create_topic(topic, 2, "--config", "cleanup.policy=compact")
+    lines = '{"partition": 0, "value": "v"}\n{"partition": 1, "key": "k", "value": "v"}\n'
+    error = dev.tool("produce", topic, "--input", "jsonl", input=lines, check=1).stderr
+    assert "line 1: " in error and "in flight, so some records up to standard input, line 2 may be stored" in error
+
+
 def start_producer(dev, tool, topic):
     """Starts a tool that reads from a pipe, and waits until it has stored two lines."""
     dev.create_topic(topic, 1)
