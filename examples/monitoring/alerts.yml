@@ -74,6 +74,14 @@ groups:
         annotations:
           summary: "Group {{ $labels.consumergroup }} is {{ $value }} records behind."
 
+      - alert: KafkaConsumerLagUnknown
+        expr: kafka_consumergroup_current_offset_sum unless kafka_consumergroup_lag_sum
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The lag of group {{ $labels.consumergroup }} in topic {{ $labels.topic }} is unknown."
+
       - alert: KafkaZooKeeperSessionExpired
         expr: increase(kafka_server_sessionexpirelistener_zookeeperexpires_total[10m]) > 0
         labels:

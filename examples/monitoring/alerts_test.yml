@@ -132,6 +132,22 @@ tests:
 
   - interval: 1m
     input_series:
+      - series: 'kafka_consumergroup_current_offset_sum{job="kafka",instance="kafka1:9404",consumergroup="billing",topic="orders"}'
+        values: 7+0x40
+      - series: 'kafka_consumergroup_lag_sum{job="kafka",instance="kafka1:9404",consumergroup="billing",topic="orders"}'
+        values: 0+0x19 stale
+    alert_rule_test:
+      - alertname: KafkaConsumerLagUnknown
+        eval_time: 34m
+      - alertname: KafkaConsumerLagUnknown
+        eval_time: 35m
+        exp_alerts:
+          - exp_labels: {severity: "warning", job: "kafka", instance: "kafka1:9404", consumergroup: "billing", topic: "orders"}
+            exp_annotations:
+              summary: "The lag of group billing in topic orders is unknown."
+
+  - interval: 1m
+    input_series:
       - series: 'outstanding_requests{job="zookeeper",instance="kafka1:7000"}'
         values: 2+0x19 500+0x20
     alert_rule_test:

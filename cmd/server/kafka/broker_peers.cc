@@ -356,15 +356,28 @@ void BrokerPeers::fetch_end_offsets(BrokerId leader, std::vector<TopicPartition>
   }
 
   reactor_.post([this, leader, request = std::move(request), done = std::move(done)]() mutable {
-    auto on_response = [done = std::move(done)](Result<kafka::ListOffsetsResponse> response, int16_t) mutable {
+    auto on_response = [this, leader, done = std::move(done)](Result<kafka::ListOffsetsResponse> response,
+                                                              int16_t) mutable {
+      const auto log_once = [&](kafka::ErrorCode code) {
+        if (!logged_end_offset_errors_.insert(code).second) return;
+        const bool denied = code == kafka::ErrorCode::kTopicAuthorizationFailed;
+        log::Logger("kafka.server.KafkaServer")
+            .warn("Consumer lag is missing from the metrics: ListOffsets to broker {} failed with {}{}", leader,
+                  kafka::error_name(code), denied ? ". Allow the brokers' principal to Describe all topics" : "");
+      };
       std::map<TopicPartition, Offset> ends;
       if (response) {
         for (const auto& topic : response->topics) {
           for (const auto& p : topic.partitions) {
-            if (p.error_code == kafka::ErrorCode::kNone)
+            if (p.error_code == kafka::ErrorCode::kNone) {
               ends.emplace(TopicPartition{topic.name, p.partition_index}, p.offset);
+            } else {
+              log_once(p.error_code);
+            }
           }
         }
+      } else if (response.error().code != Errc::kCancelled) {
+        log_once(kafka::ErrorCode::kNetworkException);
       }
       done(std::move(ends));
     };

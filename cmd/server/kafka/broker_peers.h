@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -96,6 +97,7 @@ class BrokerPeers {
   // Separate from marker_link_, whose requests wait for replication.
   std::unique_ptr<broker::PeerLink> verification_link_;
   std::unique_ptr<broker::PeerLink> end_offsets_link_;  // created on first use
+  std::set<kafka::ErrorCode> logged_end_offset_errors_;
   std::unique_ptr<broker::AlterPartitionManager> isr_changes_;
   std::unique_ptr<FetcherThreads> replication_;
   std::unique_ptr<broker::LogDirMoves> log_dir_moves_;

@@ -740,7 +740,7 @@ void MetricsWriter::add_groups() {
       committed_.push_back({fmt::format("{},partition=\"{}\"", of_topic, tp.partition), offset, lag});
       GroupTopic& sums = group_topics_.back();
       sums.offsets = saturating_add(sums.offsets, std::max<Offset>(offset, 0));
-      sums.lag = saturating_add(sums.lag, lag.value_or(0));
+      if (offset >= 0) sums.lag = sums.lag && lag ? std::optional(saturating_add(*sums.lag, *lag)) : std::nullopt;
     }
   }
 
@@ -755,7 +755,9 @@ void MetricsWriter::add_groups() {
     if (c.lag) line(c.labels, *c.lag);
   });
   add_each({"kafka_consumergroup_lag_sum"}, "Sum of the group's lag over the topic's partitions.", group_topics_,
-           [this](const GroupTopic& t) { line(t.labels, t.lag); });
+           [this](const GroupTopic& t) {
+             if (t.lag) line(t.labels, *t.lag);
+           });
 }
 
 void example_mbeans(const jmx::Sink& sink) {

@@ -60,7 +60,8 @@ class MetricsWriter {
   };
   struct GroupTopic {
     std::string labels;
-    Offset offsets = 0, lag = 0;
+    Offset offsets = 0;
+    std::optional<Offset> lag;  // nullopt if that of any partition is unknown
   };
 
   // The time unit of a meter's rates.

@@ -512,3 +512,46 @@ def test_caught_up_waits_for_the_isr_only_after_a_start(kz, tmp_path):
         adding = (leader.id, [leader.id, follower.id], [leader.id])
         kzlib.wait_for("the new replica", lambda: cluster.partitions("moved", follower)[0] == adding)
         assert get(ports[follower.id], "/caught-up") == (200, "ready\n")
+
+
+def test_an_incomplete_lag_has_no_sum_and_its_cause_is_logged_once(kz, tmp_path):
+    """The brokers may replicate, but not describe topics. Each of them leads one partition."""
+    ports = {}
+
+    def extra(broker):
+        ports[broker.id] = kzlib.free_port()
+        return (
+            f"kz.metrics.port={ports[broker.id]}\ninter.broker.listener.name=INTERNAL\n"
+            f"listeners=PLAINTEXT://127.0.0.1:{broker.port},INTERNAL://127.0.0.1:{kzlib.free_port()}\n"
+            "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,INTERNAL:SASL_PLAINTEXT\n"
+            "sasl.enabled.mechanisms=PLAIN\nsasl.mechanism.inter.broker.protocol=PLAIN\n"
+            "listener.name.internal.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule "
+            'required username="broker" password="pw" user_broker="pw";\n'
+            "authorizer.class.name=kafka.security.authorizer.AclAuthorizer\nsuper.users=User:ANONYMOUS\n"
+            "allow.everyone.if.no.acl.found=true\n"
+        )
+
+    def total(name):
+        return sum(scrape(port).sum(f"kafka_consumergroup_{name}") for port in ports.values())
+
+    with contextlib.closing(Cluster(kz, tmp_path, extra_of=extra)) as cluster:
+        cluster.create_topic("orders", 3, 1)
+        cluster.tool(
+            "acls", "--add", "--allow-principal", "User:app", "--operation", "Read", "--topic", "orders", check=0
+        )
+        for partition in range(3):
+            produce(cluster.bootstrap, "orders", [b"v"] * 5, partition)
+        reset = "--reset-offsets", "--group", "billing", "--topic", "orders", "--to-offset", 1, "--execute", "--yes"
+        cluster.tool("consumer-groups", *reset, check=0)
+        kzlib.wait_for("the lag of one partition", lambda: (total("current_offset_sum"), total("lag")) == (3, 4))
+        assert not any("kafka_consumergroup_lag_sum{" in get(port)[1] for port in ports.values())
+
+        def log():
+            return "".join(cluster.brokers[i].process.output() for i in ports)
+
+        remedy = "TOPIC_AUTHORIZATION_FAILED. Allow the brokers' principal to Describe"
+        kzlib.wait_for("the cause", lambda: remedy in log())
+        allow = "--add", "--allow-principal", "User:broker", "--operation", "Describe", "--topic", "*"
+        cluster.tool("acls", *allow, check=0)
+        kzlib.wait_for("the sum", lambda: total("lag_sum") == 12)
+        assert log().count(remedy) == 1

@@ -127,6 +127,26 @@ def test_an_offline_partition_hides_only_itself(api, cluster, topic):
         assert next(data["records"] for _, data in events if data["records"])[0]["value"] == "new"
 
 
+def test_the_lag_in_a_topic_is_unknown_while_a_partition_is_offline(kz, tmp_path):
+    dev = kzlib.Dev(kz, tmp_path, ["--brokers", "2"], "offsets.topic.num.partitions=1\n")
+    dev.port = kzlib.free_port(2)
+    try:
+        api = console.Api(console.dev_url(dev.start()))
+        dev.tool("topics", "create", "orders", "--replica-assignment", "0,1", check=0)
+        dev.tool("produce", "orders", "-p", 1, input="record\n", check=0)
+        api.post("reset-offsets", {"group": "billing", "topic": "orders", "to": "earliest"})
+
+        def lags():
+            response = api.request("GET", "topics/orders/groups")
+            return response.status == 200 and [row["lag"] for row in response.json]
+
+        kzlib.wait_for("the lag", lambda: lags() == [1])
+        api.post("/api/dev/servers", {"server": "1", "action": "stop"})
+        kzlib.wait_for("an unknown lag", lambda: lags() == [None])
+    finally:
+        dev.stop()
+
+
 def test_the_list_of_groups_says_when_a_coordinator_is_offline(kz, tmp_path):
     dev = kzlib.Dev(
         kz, tmp_path, ["--brokers", "2"], "offsets.topic.num.partitions=2\noffsets.topic.replication.factor=1\n"

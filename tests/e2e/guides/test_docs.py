@@ -110,10 +110,11 @@ def test_monitoring_examples_use_existing_metrics(kz, tmp_path):
     queries = re.findall(r"expr: (.*)", (examples / "alerts.yml").read_text())
     panels = json.loads((examples / "grafana-dashboard.json").read_text())["panels"]
     queries += [target["expr"] for panel in panels for target in panel["targets"]]
-    # Without label selectors, ranges, groupings and function names, only metric names remain. Prometheus itself
+    # Without label selectors, ranges, groupings, operators and functions, only metric names remain. Prometheus itself
     # generates `up`.
     used = set(re.findall(r"[a-z_]\w+", re.sub(r"\{.*?\}|\[.*?\]|\w+ by \(.*?\)|\w+\(", " ", " ".join(queries)))) - {
-        "up"
+        "up",
+        "unless",
     }
     assert len(used) > 15
 

@@ -196,6 +196,8 @@ Response get_topic_groups(Call& call) {
       lag = saturating_add(lag.value_or(0), *p.lag.records);
       estimated = estimated || p.lag.estimated;
     }
+    const auto is_unknown = [&](const admin::PartitionRecordLag& p) { return on_topic(p) && p.committed && !p.end; };
+    if (std::ranges::any_of(group.partitions, is_unknown)) lag.reset();
     rows.push_back(json::object{{"group", group.group},
                                 {"state", group.description.state},
                                 {"members", group.description.members.size()},

@@ -155,6 +155,7 @@ TEST_CASE("consumer lag waits for the log end offsets from remote leaders") {
   CHECK(page["kafka_consumergroup_lag{consumergroup=\"g\",topic=\"a\",partition=\"1\"}"] == "0");
   CHECK(page["kafka_consumergroup_lag{consumergroup=\"g\",topic=\"b\",partition=\"0\"}"] == "(none)");
   CHECK(page["kafka_consumergroup_lag_sum{consumergroup=\"g\",topic=\"a\"}"] == "7");
+  CHECK(page["kafka_consumergroup_lag_sum{consumergroup=\"g\",topic=\"b\"}"] == "(none)");
   CHECK(page["kafka_coordinator_group_groupmetadatamanager_numgroupsstable"] == "1");
   CHECK(page["kafka_coordinator_group_groupmetadatamanager_numgroupsempty"] == "0");
   CHECK(page["kafka_server_group_coordinator_metrics_consumer_group_count{state=\"reconciling\"}"] == "1");
