@@ -75,7 +75,21 @@ Settings take_keys(Mapper& mapper) {
   return out;
 }
 
+void reject_ignored_broker_files(Mapper& mapper) {
+  for (const char* path : {"/etc/confluent/docker/kafka.properties.template", "/opt/bitnami/scripts/kafka-env.sh"}) {
+    reject_ignored_file(mapper, path, "Move your settings to KAFKA_* variables, and remove the file");
+  }
+  constexpr const char* kMove = "Mount it as /opt/kafka/config/server.properties instead";
+  reject_ignored_file(mapper, "/etc/kafka/docker/server.properties", kMove);
+  // In wurstmeister's image, /opt/kafka is a link to such a directory.
+  for (const std::string& home : mapper.host.list("/opt")) {
+    if (home.starts_with("kafka_") && !mapper.host.exists("/opt/kafka/config/server.properties"))
+      reject_ignored_file(mapper, "/opt/" + home + "/config/server.properties", kMove);
+  }
+}
+
 Settings read_broker_keys(Mapper& mapper) {
+  reject_ignored_broker_files(mapper);
   Settings config;
   const std::string file = mapper.load_first(
       {kBitnamiFile, "/mnt/shared/config/server.properties", "/opt/bitnami/kafka/config/server.properties",

@@ -197,6 +197,11 @@ Protection protection_of(std::string_view name, std::string_view value) {
   return narrows ? Protection::kNarrows : Protection::kNone;
 }
 
+void reject_ignored_file(Mapper& mapper, const std::string& path, std::string_view remedy) {
+  if (mapper.host.exists(path))
+    mapper.reject("kz does not apply {}, which may hold security settings. {}", path, remedy);
+}
+
 void reject_unused_users(Mapper& mapper, const std::string& problem, const std::string& confirmation) {
   if (mapper.take_flag({confirmation}).value_or(false)) return mapper.warn("{}", problem);
   mapper.reject("{}. To admit clients without a login, remove the variable or set {}=yes", problem, confirmation);

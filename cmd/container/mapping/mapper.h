@@ -89,6 +89,9 @@ enum class Protection : uint8_t {
 };
 Protection protection_of(std::string_view name, std::string_view value);
 
+// Rejects a mounted file that an original image applies and kz does not, because it may hold security settings.
+void reject_ignored_file(Mapper& mapper, const std::string& path, std::string_view remedy);
+
 // Rejects a list of users whose feature is off, because the server would be open to everyone. If the variable
 // `confirmation` accepts that, only warns.
 void reject_unused_users(Mapper& mapper, const std::string& problem, const std::string& confirmation);

@@ -277,6 +277,48 @@ void choose_health_address(ServerPlan& server, const std::string& id) {
   set_default(server.launch, kClientAddress, address, "derived from the client port");
 }
 
+// Whether a shell script sets more than the options of a JVM that start with -X, and the places of Java and the logs.
+bool sets_more_than_jvm_options(std::string_view script) {
+  constexpr const char* kHarmless =
+      "export -X* *JVMFLAGS= *JVMFLAGS=-X* *JVMFLAGS=$*JVMFLAGS *JVMFLAGS=${*JVMFLAGS} $*JVMFLAGS ${*JVMFLAGS} "
+      "ZK_*_HEAP=* JAVA_HOME=* ZOO_LOG*=*";
+  for (std::string line : split_list(script, "\n")) {
+    if (line.starts_with('#')) continue;
+    std::erase_if(line, [](char c) { return c == '"' || c == '\''; });
+    for (const std::string& word : split_list(line, " \t;")) {
+      if (!matches_any(word, kHarmless)) return true;
+    }
+  }
+  return false;
+}
+
+// `loaded` is the mounted zoo.cfg that applies, or "".
+void reject_ignored_zookeeper_files(Mapper& mapper, const std::string& loaded) {
+  for (const char* path :
+       {"/etc/confluent/docker/zookeeper.properties.template", "/opt/bitnami/scripts/zookeeper-env.sh"}) {
+    reject_ignored_file(mapper, path, "Move your settings to ZOO_* variables, and remove the file");
+  }
+  std::set<std::string> directories{"/conf", "/bitnami/zookeeper/conf", "/opt/bitnami/zookeeper/conf",
+                                    "/opt/zookeeper-3.4.13/conf", "/zookeeper/conf"};
+  if (std::string chosen = mapper.peek("ZOOCFGDIR"); !chosen.empty()) {
+    if (chosen.ends_with('/')) chosen.pop_back();
+    if (chosen + "/zoo.cfg" != loaded)
+      reject_ignored_file(mapper, chosen + "/zoo.cfg", "Mount it as /conf/zoo.cfg instead");
+    directories.insert(chosen);
+  }
+  // zkServer.sh sources these. Source: bin/zkEnv.sh @ 3.8.0.
+  for (const std::string& directory : directories) {
+    for (const std::string& path : {directory + "/zookeeper-env.sh", directory + "/java.env"}) {
+      if (!mapper.host.exists(path)) continue;
+      if (const auto script = mapper.host.read(path); script && !sets_more_than_jvm_options(*script)) {
+        mapper.dismiss(path, "kz has no JVM");
+      } else {
+        reject_ignored_file(mapper, path, "Put its -D options in the variable SERVER_JVMFLAGS, and remove the file");
+      }
+    }
+  }
+}
+
 }  // namespace
 
 std::vector<std::string> zookeeper_keys() {
@@ -315,6 +357,7 @@ ServerPlan map_zookeeper(Mapper& mapper, bool beside_console) {
       mapper.load_first({"/conf/zoo.cfg", "/bitnami/zookeeper/conf/zoo.cfg", "/opt/bitnami/zookeeper/conf/zoo.cfg",
                          "/opt/zookeeper-3.4.13/conf/zoo.cfg", "/zookeeper/conf/zoo.cfg"},
                         config);
+  reject_ignored_zookeeper_files(mapper, file);
   if (!file.empty()) {
     std::set<std::string> sources;
     for (const auto& [key, setting] : variables) {

@@ -970,6 +970,40 @@ def test_a_rejected_variable_starts_nothing(box):
     assert "no listener uses TLS" in result.stdout and not (node.root / "etc/kafka/kafka.properties").exists()
 
 
+@pytest.mark.parametrize(
+    "role, path, remedy",
+    [
+        ("zookeeper", "/conf/java.env", "SERVER_JVMFLAGS"),
+        ("all", "/opt/bitnami/zookeeper/conf/zookeeper-env.sh", "SERVER_JVMFLAGS"),
+        ("zookeeper", "/custom/zoo.cfg", "/conf/zoo.cfg"),
+        ("zookeeper", f"{CONFLUENT}/zookeeper.properties.template", "ZOO_*"),
+        ("kafka", f"{CONFLUENT}/kafka.properties.template", "KAFKA_*"),
+        ("kafka", "/opt/kafka_2.13-2.8.1/config/server.properties", "/opt/kafka/config/server.properties"),
+    ],
+)
+def test_a_file_that_only_the_original_image_applies_starts_nothing(box, role, path, remedy):
+    node = box().without_network()
+    node.write(path, 'SERVER_JVMFLAGS="-Xmx1g -Dzookeeper.sessionRequireClientSASLAuth=true"\n')
+    output = node.run(f"timeout 20 kz container run {role}", {"ZOOCFGDIR": "/custom"}, check=1).stdout
+    assert f"kz does not apply {path}" in output and remedy in output
+
+
+def test_zkserver_sh_applies_the_java_env_of_the_official_image(box):
+    node = box().without_network()
+    node.write("/conf/zoo.cfg", "dataDir=/data\nclientPort=2181\nadmin.enableServer=false\n")
+    node.write("/conf/java.env", "SERVER_JVMFLAGS=-Djava.security.auth.login.config=/conf/absent.jaas\n")
+    result = node.run("timeout 20 zkServer.sh start-foreground /conf/zoo.cfg")
+    assert "/conf/absent.jaas" in result.stdout + result.stderr
+
+
+def test_a_java_env_that_only_sizes_the_heap_is_accepted(box):
+    node = box()
+    node.write("/conf/java.env", '#!/bin/sh\n# No -D here.\nexport JVMFLAGS="$JVMFLAGS -Xms1g -Xmx1g"\n')
+    assert "(kz has no JVM): /conf/java.env" in node.run("kz container print zookeeper", check=0).stderr
+    node.write("/conf/java.env", "JVMFLAGS=-Xmx1g; . /secrets/login.sh\n")
+    node.run("kz container print zookeeper", check=1)
+
+
 def test_cub_and_dub(kz, dev, tmp_path):
     def status(*words, **env):
         return kzlib.run(kz, *words, env=env).returncode
