@@ -240,11 +240,15 @@ FileKind kind_of_file(const std::string& path, const std::vector<Property>& prop
     return std::any_of(properties.begin(), properties.end(),
                        [&](const Property& p) { return std::find(keys.begin(), keys.end(), p.key) != keys.end(); });
   };
+  const std::string name = path.substr(path.rfind('/') + 1);
+  const bool is_properties = name.ends_with(".properties");
+  // Apache's brokers and clients log all of their settings, one on each line.
+  const auto precedes_settings = [](const Property& p) { return p.value.contains("Config values:"); };
+  const bool is_log = name.contains(".log") || std::ranges::any_of(properties, precedes_settings);
+  if (is_log && !is_properties && !name.ends_with(".cfg")) return FileKind::kLog;
   if (has({"dataDir", "clientPort", "tickTime", "dynamicConfigFile"})) return FileKind::kZooKeeper;
   if (has({"broker.id", "log.dirs", "log.dir", "zookeeper.connect", "listeners", "process.roles"}))
     return FileKind::kBroker;
-  const std::string name = path.substr(path.rfind('/') + 1);
-  const bool is_properties = name.ends_with(".properties");
   if (name.ends_with(".cfg") || (is_properties && name.starts_with("zookeeper"))) return FileKind::kZooKeeper;
   if (is_properties && name.starts_with("server")) return FileKind::kBroker;
   const bool client = std::any_of(properties.begin(), properties.end(),

@@ -7,6 +7,8 @@ import socket
 import ssl
 import threading
 
+import pytest
+
 import kzlib
 from kzlib.security import certs
 from kzlib.system import namespaces
@@ -175,6 +177,16 @@ def test_errors_in_a_log_and_on_the_command_line(kz, tmp_path):
     p = kzlib.run(kz, "doctor", "Replication factor: 2 larger than available brokers: 1", check=1)
     assert "more replicas than there are live brokers" in p.stdout
     assert "memory limit" in kzlib.run(kz, "doctor", "OOMKilled", check=1).stdout  # not treated as a host name
+
+
+@pytest.mark.parametrize("name", ["server.log", "output.txt"])
+def test_a_log_that_lists_the_settings_is_not_a_configuration(kz, tmp_path, name):
+    (tmp_path / name).write_text(
+        "[2027-01-04 10:00:00,900] INFO KafkaConfig values: \n\tbroker.id = 1\n\tlog.dirs = /var/lib/kafka\n"
+        " (kafka.server.KafkaConfig)\njava.io.IOException: No space left on device\n"
+    )
+    [problem] = doctor(kz, tmp_path / name)["problem"]
+    assert "a disk is full" in problem
 
 
 def test_unrecognized_text_is_not_reported_as_healthy(kz, tmp_path):
