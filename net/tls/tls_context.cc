@@ -367,6 +367,12 @@ Fallible<void> TlsContext::set_key() {
     return {};
   }
 
+  const auto is_dsa = [](const tls::KeyEntry& entry) { return EVP_PKEY_is_a(entry.key.get(), "DSA") == 1; };
+  if (side_ == TlsSide::kServer && std::ranges::all_of(keys, is_dsa)) {
+    return failed(
+        "kz cannot serve TLS with a DSA key; create an RSA or EC key, as with keytool -genkeypair -keyalg RSA");
+  }
+
   // Iterate in reverse so that the first key of each type wins. A server picks the type from the client's algorithms.
   for (auto entry = keys.rbegin(); entry != keys.rend(); ++entry) {
     if (const auto used = use_key(context_, *entry); !used) return failed(used.error().text());

@@ -292,6 +292,18 @@ def test_an_expired_certificate_in_the_trust_store_is_named_as_a_difference(kz, 
     )
 
 
+def test_a_server_rejects_a_dsa_key_with_the_remedy(kz, tmp_path, zookeeper):
+    run("openssl", "dsaparam", "-out", tmp_path / "parameters", 1024, check=0)
+    key = tmp_path / "dsa.pem"
+    new = "openssl", "req", "-x509", "-nodes", "-newkey", f"dsa:{tmp_path}/parameters", "-subj", "/CN=localhost"
+    key.write_text(run(*new, "-keyout", "/dev/stdout", check=0).stdout)
+    port = kzlib.free_port()
+    listeners = f"listeners=PLAINTEXT://localhost:{port},SSL://localhost:{kzlib.free_port()}\n"
+    file = broker_file(tmp_path, zookeeper, port, f"{listeners}ssl.keystore.type=PEM\nssl.keystore.location={key}\n")
+    assert "DSA key; create an RSA or EC key" in run(kz, "kafka-server-start", file, check=1).stderr
+    assert "DSA key" in run(kz, "doctor", file, check=1).stdout
+
+
 def test_obsolete_cryptography_is_reported_with_a_fix(kz, tmp_path, authority):
     def problem(key):
         config = secured.client_file(tmp_path / "client.properties", "SSL", authority, key=key)
