@@ -283,9 +283,15 @@ Task<AdminManager::TopicErrors> AdminManager::run_deletion(std::vector<std::stri
   MetadataCondition condition;
   for (size_t i = 0; i < marked.size(); ++i) {
     // The topic may be marked already: several requests can wait for the same deletion.
-    const bool ok = written[i].ok() || written[i].code == ZkCode::kNodeExists;
-    errors[marked[i]] = {ok ? ErrorCode::kNone : ErrorCode::kUnknownServerError, {}};
-    if (ok) condition.deleted.push_back(marked[i]);
+    ApiError& error = errors[marked[i]];
+    if (written[i].ok() || written[i].code == ZkCode::kNodeExists) {
+      condition.deleted.push_back(marked[i]);
+      continue;
+    }
+    error = {ErrorCode::kUnknownServerError,
+             fmt::format("ZooKeeper returned {} for the creation of {}", zk_code_name(written[i].code),
+                         zkpath::delete_topic(marked[i]))};
+    log_.warn("Deleting topic {} failed: {}", marked[i], error.message);
   }
   auto waiting = wait_for(condition, timeout_ms);
   const TopicNames timed_out = co_await waiting;

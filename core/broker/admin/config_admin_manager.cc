@@ -150,7 +150,8 @@ Task<> remove_empty_parents(ZkPort& zk, std::string entity) {
 }  // namespace
 
 ApiError znode_write_error(ZkCode code) {
-  if (code != ZkCode::kMarshalling) return {ErrorCode::kUnknownServerError, {}};
+  if (code != ZkCode::kMarshalling)
+    return {ErrorCode::kUnknownServerError, fmt::format("ZooKeeper returned {} for a write", zk_code_name(code))};
   return {ErrorCode::kInvalidRequest,
           "ZooKeeper rejected a znode of this size: jute.maxbuffer of its servers allows 1 MB by default."};
 }
@@ -368,7 +369,7 @@ Task<ApiError> ConfigAdminManager::notify_change(std::string entity_path) {
   auto creating = zk_send(zk_, ZkRequest::create(zkpath::kConfigChangePrefix, zkdata::encode_config_change(entity_path),
                                                  ZkMode::kPersistentSequential));
   const ZkResult created = co_await creating;
-  if (!created.ok()) co_return ApiError{ErrorCode::kUnknownServerError, {}};
+  if (!created.ok()) co_return znode_write_error(created.code);
   auto applying = await_applied(created.path);
   co_return co_await applying;
 }

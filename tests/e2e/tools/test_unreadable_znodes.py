@@ -90,6 +90,18 @@ def relay(listener, address, drop_response_to=None):
             (server if source is client else client).sendall(data)
 
 
+def test_a_deletion_that_zookeeper_rejects_names_the_cause(dev, znodes, topic):
+    dev.create_topic(topic)
+    znodes.set_acls("/admin/delete_topics", [make_acl("world", "anyone", read=True, admin=True)])
+    try:
+        error = error_of(
+            dev, "kafka-topics.sh --bootstrap-server {at} --delete --topic {topic}", at=dev.bootstrap, topic=topic
+        )
+    finally:
+        znodes.set_acls("/admin/delete_topics", OPEN_ACL_UNSAFE)
+    assert f"for the creation of /admin/delete_topics/{topic}" in error and "noauth" in error.lower().replace("_", "")
+
+
 def test_acl_change_notification_is_created_after_a_lost_response(dev, znodes, topic):
     for path in "/kafka-acl/Topic", "/kafka-acl-changes":
         znodes.ensure_path(path)
