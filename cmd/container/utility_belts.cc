@@ -111,13 +111,16 @@ Fallible<void> print_listeners(const ActionCall& call) {
   return {};
 }
 
-Fallible<void> ensure_one_topic(AdminSession& session, const admin::NewTopic& wanted, bool create) {
+Fallible<void> ensure_one_topic(AdminSession& session, admin::NewTopic wanted, bool create) {
   auto found = session.run(admin::describe_topics, {wanted.name});
   if (!found && found.error().code == admin::AdminErrc::kNotFound && create) {
-    if (const auto created = session.run(admin::create_topic, wanted); !created)
+    wanted.may_exist = true;
+    const auto created = session.run(admin::create_topic, wanted);
+    if (!created && created.error().kafka_error != kafka::ErrorCode::kTopicAlreadyExists)
       return failure(created.error().message);
     session.wait(admin::await_topics, std::vector{wanted.name}, 1);
-    return {};
+    if (created) return {};
+    found = session.run(admin::describe_topics, {wanted.name});
   }
   if (!found) return failure(found.error().message);
   KZ_TRY(const auto details, or_message(session.run(admin::describe_topic_details, std::move(*found))));

@@ -265,7 +265,7 @@ Task<AdminResult<void>> create_topic(Client& client, NewTopic topic) {
   const int16_t min_version = uses_defaults ? 4 : topic.validate_only ? 1 : 0;
   KZ_CO_TRY(const auto response, co_await client.send<kafka::CreateTopicsResponse>("createTopics", Route::controller(),
                                                                                    min_version, std::move(request)));
-  const ErrorCode ambiguous = response.retried ? ErrorCode::kTopicAlreadyExists : ErrorCode::kNone;
+  const ErrorCode ambiguous = response.retried && !topic.may_exist ? ErrorCode::kTopicAlreadyExists : ErrorCode::kNone;
   co_return first_topic_error(response.body.topics, true, ambiguous);
 }
 

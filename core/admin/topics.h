@@ -109,6 +109,7 @@ struct NewTopic {
   ReplicaAssignment assignment{};   // if not empty, overrides the two fields above
   std::vector<std::pair<std::string, std::string>> configs{};
   bool validate_only = false;  // the controller checks the request but creates nothing
+  bool may_exist = false;      // the caller accepts TOPIC_ALREADY_EXISTS, so a retry reports that and not kTimeout
 };
 Task<AdminResult<void>> create_topic(Client& client, NewTopic topic);
 

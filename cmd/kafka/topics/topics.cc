@@ -81,7 +81,8 @@ Done run_topic_create(Tool& tool, const TopicOptions& options) {
                               .replication_factor = static_cast<int16_t>(options.replication_factor.value_or(-1)),
                               .assignment = options.assignment,
                               .configs = options.configs,
-                              .validate_only = tool.options.has("dry-run")};
+                              .validate_only = tool.options.has("dry-run"),
+                              .may_exist = options.if_not_exists};
   const auto result = tool.session.run(admin::create_topic, topic);
   if (result) {
     if (!topic.validate_only) tool.session.wait(admin::await_topics, std::vector{topic.name}, 1);

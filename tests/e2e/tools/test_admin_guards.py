@@ -51,6 +51,12 @@ def test_a_streams_shift_does_not_start_at_the_end_against_the_config_file(dev, 
     assert "Offset: 1\n" in dev.tool(*reset, "--shift-by", "1", check=0).stdout
 
 
+def test_if_not_exists_succeeds_after_a_lost_response(faulty, topic):
+    faulty.do("fault add --api create-topics --drop-response --times 1")
+    faulty.create_topic(topic, 1, "--if-not-exists")
+    assert topic in faulty.tool("topics", "--list", check=0).stdout
+
+
 def test_a_negative_offset_in_a_reset_plan_does_not_rewind_the_group(dev, topic, tmp_path):
     dev.create_topic(topic)
     (tmp_path / "plan.csv").write_text(f"{topic},0,-1\n")
