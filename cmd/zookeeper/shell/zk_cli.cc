@@ -313,7 +313,16 @@ int run_cli(const Invocation& invocation, const Parsed& parsed) {
 
 // Kafka's zookeeper-shell.sh takes the server as its first positional argument.
 int run_kafka_shell(const Invocation& invocation, const Parsed& parsed) {
-  std::vector<std::string> words = parsed.words();
+  std::vector<std::string> words = parsed.words(), tls;
+  // It may be at any position. Source: ZooKeeperMainWithTlsSupportForKafka.scala @ 3.4.0.
+  if (const auto at = std::ranges::find(words, "-zk-tls-config-file"); at != words.end()) {
+    if (at + 1 == words.end()) {
+      fmt::print(stderr, "Error: no filename provided with option {}\n", *at);
+      return 1;
+    }
+    tls.assign(at, at + 2);
+    words.erase(at, at + 2);
+  }
   if (words.empty()) {
     fmt::print("USAGE: {} zookeeper_host:port[/path] [-zk-tls-config-file file] [args...]\n", invocation.script_name());
     return 1;
@@ -321,7 +330,10 @@ int run_kafka_shell(const Invocation& invocation, const Parsed& parsed) {
   if (words[0] != "--help" && (words[0].starts_with('-') || find_zk_command(words[0]) != nullptr)) {
     hint("the first argument is ZooKeeper's address, without an option before it, such as localhost:2181");
   }
-  if (words[0] != "--help") words.insert(words.begin(), "-server");
+  if (words[0] != "--help") {
+    words.insert(words.begin() + 1, tls.begin(), tls.end());
+    words.insert(words.begin(), "-server");
+  }
   return run_with(invocation, words, true, "");
 }
 

@@ -96,6 +96,7 @@ def test_zk_cli_over_tls(kz, ca, which, request, tmp_path):
         f"zookeeper.ssl.client.enable=true\nzookeeper.ssl.keystore.location={ca.store('client', 'p12')}\n"
         f"zookeeper.ssl.keystore.password={certs.STORE_PASSWORD}\nzookeeper.ssl.truststore.location={ca.pem}\n"
     )
+    run(kz, "zookeeper-shell", f"localhost:{server.secure}", "ls", "/", "-zk-tls-config-file", settings, check=0)
     p = run(kz, "zookeeper-shell", f"localhost:{server.secure}", "-zk-tls-config-file", settings, "ls", "/", check=0)
     assert "shell" in p.stdout
     # Host name verification succeeds, because 127.0.0.1 resolves to localhost.
