@@ -54,7 +54,8 @@ def test_tools_and_files(engine):
     script = """
         [ -z "$(find -L /usr/bin -type l)" ]
         for name in $(kz help --names | tr ' ' '\\n' | grep '\\.sh$'); do
-          command -v $name ${name%.sh}
+          command -v $name
+          command -v ${name%.sh}
           ls {/opt/kafka,/opt/bitnami/kafka,/kafka,/opt/zookeeper-3.4.13}/bin/$name
         done > /dev/null
         ls /opt/{,bitnami/}kafka/libs /opt/{bitnami/zookeeper,zookeeper-3.4.13}/lib > /dev/null

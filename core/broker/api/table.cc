@@ -8,6 +8,7 @@
 #include "core/broker/api/authorize/access.h"
 #include "core/broker/api/authorize/authorize.h"
 #include "core/broker/api/handlers.h"
+#include "core/broker/metrics/request_times.h"
 #include "core/kafka/decode_request.h"
 #include "core/kafka/message/all.h"
 
@@ -162,6 +163,7 @@ constexpr std::array kServed{
 };
 #undef KZ_SERVE
 static_assert(std::ranges::is_sorted(kServed, {}, &ServedApi::api_key));
+static_assert(static_cast<size_t>(kServed.back().api_key) < RequestTimes::kFollowerFetch);
 
 constexpr auto kByKey = [] {
   std::array<const ServedApi*, kServed.back().api_key + 1> by_key{};

@@ -177,6 +177,13 @@ def test_brokers_that_change_the_same_acls_at_once_all_succeed(kz, tmp_path):
         with concurrent.futures.ThreadPoolExecutor(9) as pool:
             list(pool.map(add, range(9)))
 
+        def users(broker):
+            acls = kzlib.run(kz, "acls", "--bootstrap-server", f"127.0.0.1:{broker.port}", "--list", check=0).stdout
+            return set(re.findall(r"user-\d+-\d+", acls))
+
+        wanted = {f"user-{number}-{user}" for number in range(9) for user in range(15)}
+        kzlib.wait_for("every ACL on every broker", lambda: all(users(cluster.brokers[i]) == wanted for i in range(3)))
+
 
 def test_topic_name_cannot_forge_a_log_line(kz, tmp_path):
     dev = kzlib.Dev(
