@@ -973,8 +973,6 @@ def test_a_rejected_variable_starts_nothing(box):
 @pytest.mark.parametrize(
     "role, path, remedy",
     [
-        ("zookeeper", "/conf/java.env", "SERVER_JVMFLAGS"),
-        ("all", "/opt/bitnami/zookeeper/conf/zookeeper-env.sh", "SERVER_JVMFLAGS"),
         ("zookeeper", "/custom/zoo.cfg", "/conf/zoo.cfg"),
         ("zookeeper", f"{CONFLUENT}/zookeeper.properties.template", "ZOO_*"),
         ("kafka", f"{CONFLUENT}/kafka.properties.template", "KAFKA_*"),
@@ -983,7 +981,7 @@ def test_a_rejected_variable_starts_nothing(box):
 )
 def test_a_file_that_only_the_original_image_applies_starts_nothing(box, role, path, remedy):
     node = box().without_network()
-    node.write(path, 'SERVER_JVMFLAGS="-Xmx1g -Dzookeeper.sessionRequireClientSASLAuth=true"\n')
+    node.write(path, "dataDir=/data\n")
     output = node.run(f"timeout 20 kz container run {role}", {"ZOOCFGDIR": "/custom"}, check=1).stdout
     assert f"kz does not apply {path}" in output and remedy in output
 
@@ -996,12 +994,26 @@ def test_zkserver_sh_applies_the_java_env_of_the_official_image(box):
     assert "/conf/absent.jaas" in result.stdout + result.stderr
 
 
-def test_a_java_env_that_only_sizes_the_heap_is_accepted(box):
-    node = box()
-    node.write("/conf/java.env", '#!/bin/sh\n# No -D here.\nexport JVMFLAGS="$JVMFLAGS -Xms1g -Xmx1g"\n')
-    assert "(kz has no JVM): /conf/java.env" in node.run("kz container print zookeeper", check=0).stderr
-    node.write("/conf/java.env", "JVMFLAGS=-Xmx1g; . /secrets/login.sh\n")
-    node.run("kz container print zookeeper", check=1)
+@pytest.mark.parametrize("path", ["/conf/java.env", "/opt/bitnami/zookeeper/conf/zookeeper-env.sh"])
+def test_a_mounted_java_env_is_applied(box, path):
+    node, port = box(), kzlib.free_port()
+    jaas = 'Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_app="secret"; };'
+    node.write(f"{os.path.dirname(path)}/jaas.conf", jaas)
+    node.write(
+        path,
+        'echo sourced\nexport JVMFLAGS="$JVMFLAGS -server -Xmx1g \\\n -Dfile.encoding=UTF-8"  # a comment\n'
+        'SERVER_JVMFLAGS="$SERVER_JVMFLAGS -Djava.security.auth.login.config=$ZOOCFGDIR/jaas.conf"\n'
+        'SERVER_JVMFLAGS+=" -Dzookeeper.sessionRequireClientSASLAuth=true"\n',
+    )
+    provider = "-Dzookeeper.authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider"
+    env = {"ZOO_PORT_NUMBER": port, "ZOO_ADMINSERVER_ENABLED": "false", "JVMFLAGS": provider}
+    node.start("kz container run zookeeper", env, healthy=False)
+    node.wait_for("health", lambda: node.run("kz container health zookeeper").returncode == 0)
+    result = kzlib.run(node.kz, "zk-cli", "-server", f"127.0.0.1:{port}", "create", "/intruder", check=1)
+    assert "Created" not in result.stderr and "auth" in result.stderr.lower()
+    node.stop()
+    node.write(path, "exit\n")
+    assert "ended its shell" in node.run("kz container print zookeeper", check=1).stderr
 
 
 def test_cub_and_dub(kz, dev, tmp_path):
