@@ -57,6 +57,13 @@ def test_if_not_exists_succeeds_after_a_lost_response(faulty, topic):
     assert topic in faulty.tool("topics", "--list", check=0).stdout
 
 
+def test_ensure_topic_succeeds_after_a_lost_response(kz, faulty, topic, tmp_path):
+    (client := tmp_path / "client").write_text(f"bootstrap.servers={faulty.bootstrap}\n")
+    (topics := tmp_path / "topics").write_text(f"topics:\n  - name: {topic}\n    partitions: 2\n")
+    faulty.do("fault add --api create-topics --drop-response --times 1")
+    kzlib.run(kz, "cub", "ensure-topic", client, topics, 30, "--create_if_not_exists", check=0)
+
+
 def test_a_negative_offset_in_a_reset_plan_does_not_rewind_the_group(dev, topic, tmp_path):
     dev.create_topic(topic)
     (tmp_path / "plan.csv").write_text(f"{topic},0,-1\n")
