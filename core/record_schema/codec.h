@@ -49,6 +49,8 @@ class Codec {
   }
   // The inverse of find_message(). Returns "" if there is no such message.
   virtual std::string message_name(const MessageIndexes&) const { return ""; }
+  // Whether decode() may write a value as {"NAME": value}, to name its branch of an Avro union.
+  virtual bool is_branch(const std::string&) const { return false; }
 };
 
 }  // namespace kz::schema

@@ -4,12 +4,14 @@
 //   step      := "." name | "[" index "]" | "[" json-string "]"
 //   condition := path ("=" | "!=" | "<" | "<=" | ">" | ">=" | "~") (word | json-string)
 //
-// A name that is applied to an array is applied to each element, so a path may select several values.
+// A name that is applied to an array is applied to each element, so a path may select several values. A path may
+// leave out the name of a branch of an Avro union.
 #pragma once
 #include <optional>
 #include <variant>
 
 #include "core/base/failure.h"
+#include "core/record_schema/codec.h"
 #include "core/record_schema/exact_json.h"
 #include "core/record_schema/logical_types.h"
 
@@ -19,12 +21,17 @@ namespace kz::schema {
 // must outlive this object.
 class RecordFields {
  public:
-  RecordFields(std::optional<std::string_view> key, std::optional<std::string_view> value) : key_{key}, value_{value} {}
+  RecordFields(std::optional<std::string_view> key, std::optional<std::string_view> value,
+               const Codec* key_codec = nullptr, const Codec* value_codec = nullptr)
+      : key_{key, key_codec}, value_{value, value_codec} {}
+  // The one that wrote the text, or null.
+  const Codec* codec(bool of_key) const { return (of_key ? key_ : value_).codec; }
   const Json& root(bool of_key);
 
  private:
   struct Part {
     std::optional<std::string_view> text;
+    const Codec* codec;
     std::optional<Json> json{};
   };
   Part key_, value_;
@@ -57,7 +64,7 @@ class FieldCondition {
   const FieldPath& path() const { return path_; }
 
  private:
-  bool matches(const Json& value) const;
+  bool matches(const Json& value, const Codec* codec) const;
 
   FieldPath path_;
   std::string_view comparison_;  // a static string

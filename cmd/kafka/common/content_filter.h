@@ -20,7 +20,9 @@ struct SelectedRecord {
   // The JSON if there is one, and otherwise the stored bytes.
   const std::optional<std::string>& key() const { return decoded.key.json ? decoded.key.json : stored.key; }
   const std::optional<std::string>& value() const { return decoded.value.json ? decoded.value.json : stored.value; }
-  schema::RecordFields fields() const { return {key(), value()}; }
+  schema::RecordFields fields() const {
+    return {key(), value(), decoded.key.used.codec.get(), decoded.value.used.codec.get()};
+  }
   // Fails if the field is unknown, because the schema of its part was not obtained.
   Fallible<void> check_schema_of(const schema::FieldPath& field) const;
 };

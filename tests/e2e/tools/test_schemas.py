@@ -214,6 +214,22 @@ def test_an_avro_union_keeps_its_branch(dev, topic, tmp_path, branches, data, sh
     assert copy == original
 
 
+def test_a_path_may_leave_out_the_branch_of_a_union(dev, topic, tmp_path):
+    fields = {"event": [record_of("Paid"), record_of("Refunded")], "n": ["int", "long"], "inner": record_of("Inner")}
+    fields = [{"name": name, "type": kind} for name, kind in fields.items()]
+    (schema := tmp_path / "value.avsc").write_text(json.dumps({"type": "record", "name": "R", "fields": fields}))
+    create(dev, topic, binary_records(b"\0\2A\0\2\2x", b"\2\2A\2\4\2x"))
+    for condition, offsets in {
+        "event.order = A": "01",
+        "event.order != A": "",
+        "event.Refunded.order = A": "1",
+        "n > 1": "1",
+        "inner = x": "",
+    }.items():
+        assert "".join(consume(dev, topic, "--value-schema", schema, "--where", condition, "--format", "%o")) == offsets
+    assert consume(dev, topic, "--value-schema", schema, "--fields", "event.order") == ["A", "A"]
+
+
 def test_arbitrary_data_causes_few_requests(dev, topic):
     create(dev, topic, binary_records(*(b"\0" + (100 + i).to_bytes(4, "big") for i in range(1000))))
     with Registry() as registry:

@@ -49,7 +49,8 @@ json::array column_texts(const std::vector<schema::FieldPath>& columns, const Se
   const auto parsable = [](const std::optional<std::string>& text) {
     return text && text->size() <= kColumnSourceBytesMax ? std::optional<std::string_view>(*text) : std::nullopt;
   };
-  schema::RecordFields fields(parsable(record.key()), parsable(record.value()));
+  schema::RecordFields fields(parsable(record.key()), parsable(record.value()), record.decoded.key.used.codec.get(),
+                              record.decoded.value.used.codec.get());
   json::array texts;
   for (const schema::FieldPath& column : columns) texts.emplace_back(column.text(fields).substr(0, kColumnBytesMax));
   return texts;
