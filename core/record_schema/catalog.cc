@@ -74,8 +74,8 @@ std::expected<std::shared_ptr<SchemaCatalog::Entry>, LookupError> SchemaCatalog:
   if (found != entries_.end()) return found->second;
   const auto failure = failures_.find(key);
   if (failure != failures_.end())
-    return std::unexpected(
-        LookupError{shortened(key.text() + ": " + failure->second.message, kErrorBytesMax), {}, failure->second.cause});
+    return std::unexpected(LookupError{
+        shortened(key.text() + ": " + failure->second.message, kErrorBytesMax), {}, failure->second.may_exist});
   return std::unexpected(LookupError{shortened(key.text(), kErrorBytesMax) + " is not known", key});
 }
 

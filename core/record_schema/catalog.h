@@ -48,15 +48,10 @@ struct SubjectChange {
 
 // Not a Failure, because callers fetch the missing schema and try again.
 struct LookupError {
-  enum class Cause : uint8_t {
-    kInvalid,      // the schema does not exist or is invalid, or the data does not fit it
-    kNotLookedUp,  // nobody was asked, and the data may only look as if it named a schema
-    kUnavailable,  // the schema may exist, but could not be fetched
-  };
   std::string message{};
   // Set if the lookup may succeed after this schema has been fetched. It is the one looked up, or a reference.
   std::optional<SchemaKey> missing{};
-  Cause cause = Cause::kInvalid;
+  bool may_exist = false;  // the schema could not be fetched, but nobody said that it does not exist
 };
 
 class SchemaCatalog {
@@ -69,8 +64,8 @@ class SchemaCatalog {
 
   void add(const SchemaKey& key, RegisteredSchema schema);
   // Makes lookups that need the schema fail with this reason, until it is added.
-  void add_failure(const SchemaKey& key, std::string reason, LookupError::Cause cause = {}) {
-    failures_[key] = {.message = std::move(reason), .cause = cause};
+  void add_failure(const SchemaKey& key, std::string reason, bool may_exist = false) {
+    failures_[key] = {.message = std::move(reason), .may_exist = may_exist};
   }
   // Random data that starts with a zero byte can name any id, so callers must stop fetching when this grows large.
   size_t failure_count() const { return failures_.size(); }

@@ -44,6 +44,7 @@ class FieldPath {
   static Fallible<FieldPath> take(std::string_view& rest);
 
   bool of_key() const { return of_key_; }
+  bool is_whole() const { return steps_.empty(); }
   // The results point into `record`.
   std::vector<const Json*> select(RecordFields& record) const;
   // For a column: a string without quotes, other values as JSON, several values as an array, and none as "".

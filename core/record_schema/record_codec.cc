@@ -74,7 +74,9 @@ DecodedPart decode_part(SchemaCatalog& catalog, const RecordPart& part, const Ch
       used = {.codec = found->codec, .id = found->id};
       return result(decode_framed(used, framed), true);
     }
-    if (found.error().missing || !by_number) return {{}, framed.schema, found.error()};
+    if (found.error().missing || !by_number) return {{}, framed.schema, found.error(), {}, true};
+    if (found.error().may_exist)
+      return {result(decode_framed_by_number(framed), false).json, framed.schema, found.error(), {}, true};
   }
   return by_number ? result(decode_framed_by_number(framed), false) : DecodedPart{};
 }

@@ -31,7 +31,8 @@ struct DecodedPart {
   std::optional<SchemaKey> schema{};  // the one that the record names
   // Why the part was not decoded. If error->missing is set, fetch that schema into the catalog and decode again.
   std::optional<LookupError> error{};
-  ChosenSchema used{};  // encode_part() takes `json` back with it; its codec is null if no schema was used
+  ChosenSchema used{};        // encode_part() takes `json` back with it; its codec is null if no schema was used
+  bool lacks_schema = false;  // `error` is about the schema, not the data. `json`, if any, has field numbers.
 };
 
 struct DecodedRecord {

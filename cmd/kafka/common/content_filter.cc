@@ -31,15 +31,13 @@ bool part_matches(const admin::RecordFilter& filter, const std::optional<std::st
   return (json->starts_with('"') || json->contains('\\')) && text_matches(filter, unescaped_json(*json));
 }
 
-bool schema_is_unavailable(const schema::DecodedPart& part) {
-  return part.error && part.error->cause == schema::LookupError::Cause::kUnavailable;
-}
+bool schema_is_unavailable(const schema::DecodedPart& part) { return part.error && part.error->may_exist; }
 
 }  // namespace
 
 Fallible<void> SelectedRecord::check_schema_of(const schema::FieldPath& field) const {
-  const auto& error = field.of_key() ? decoded.key.error : decoded.value.error;
-  if (error && error->cause != schema::LookupError::Cause::kInvalid) return failure(error->message);
+  const schema::DecodedPart& part = field.of_key() ? decoded.key : decoded.value;
+  if (part.lacks_schema) return failure(part.error->message);
   return {};
 }
 

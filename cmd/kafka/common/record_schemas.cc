@@ -64,11 +64,6 @@ Fallible<void> encode_in_place(const schema::ChosenSchema& schema, const char* p
   return {};
 }
 
-schema::LookupError::Cause lookup_cause(const SchemaFailure& error) {
-  using enum schema::LookupError::Cause;
-  return error.may_exist() ? kUnavailable : error.kind == SchemaFailure::Kind::kNoSource ? kNotLookedUp : kInvalid;
-}
-
 }  // namespace
 
 std::optional<schema::SchemaKey> registered_schema_key(std::string_view name, const std::string& default_subject) {
@@ -127,8 +122,7 @@ std::optional<schema::DecodedRecord> RecordSchemas::decode(const admin::Record& 
         part.error->missing->text() + ": " +
         (outage_ ? outage_->reason
                  : fmt::format("not requested, because {} other schemas were not found", catalog_.failure_count()));
-    using enum schema::LookupError::Cause;
-    part.error->cause = outage_ ? lookup_cause(*outage_) : &part == &decoded.value ? kUnavailable : kNotLookedUp;
+    part.error->may_exist = outage_ ? outage_->may_exist() : &part == &decoded.value;
     return false;
   };
   // Binary keys are common, and must not use up the fetches that the values need.
@@ -149,7 +143,7 @@ std::optional<Fallible<schema::ChosenSchema>> RecordSchemas::choose(const schema
 Task<void> RecordSchemas::fetch(SchemaStore& store) {
   if (!missing_) co_return;
   const schema::SchemaKey key = *std::exchange(missing_, std::nullopt);
-  if (outage_) co_return catalog_.add_failure(key, outage_->reason, lookup_cause(*outage_));
+  if (outage_) co_return catalog_.add_failure(key, outage_->reason, outage_->may_exist());
   const int64_t started_ms = wall_ms();
   auto fetched = co_await store.get(key);
   // The wait does not age the catalog. With a slow registry, it would expire before it reached kSchemaFailuresMax.
@@ -160,7 +154,7 @@ Task<void> RecordSchemas::fetch(SchemaStore& store) {
   }
   using enum SchemaFailure::Kind;
   if (fetched.error().kind == kNoSource || fetched.error().kind == kOutage) outage_ = fetched.error();
-  catalog_.add_failure(key, fetched.error().reason, lookup_cause(fetched.error()));
+  catalog_.add_failure(key, fetched.error().reason, fetched.error().may_exist());
 }
 
 }  // namespace kz::cmd

@@ -28,7 +28,7 @@ std::unexpected<ToolError> stopped_before(const admin::Record& record, const Fai
   return std::unexpected(message_only_error(
       fmt::format("stopped before {}-{}@{}: {}", record.topic, record.partition, record.offset,
                   escape_to_one_line(cause.text())),
-      "repeat the command when the schema is available; if the topic uses no schemas, add --decode none"));
+      "make the schema available, or start after this record; if the topic uses no schemas, add --decode none"));
 }
 
 std::expected<ContentDecoder, ToolError> ContentDecoder::open(Tool& tool, const std::string& topic,

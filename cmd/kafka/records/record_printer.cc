@@ -125,6 +125,7 @@ Done RecordPrinter::print_if_selected(ContentDecoder& decoder, admin::Record rec
   KZ_TRY(const std::optional<SelectedRecord> shown, decoder.select(std::move(record)));
   if (!shown) return {};
   for (const schema::FieldPath& field : style_ == Style::kFormatString ? format_fields_ : fields_) {
+    if (field.is_whole()) continue;  // like %k and %v, it shows the bytes
     if (const auto known = shown->check_schema_of(field); !known) return stopped_before(shown->stored, known.error());
   }
   if (style_ != Style::kText) decoder.report_problem(*shown);

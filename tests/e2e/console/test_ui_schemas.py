@@ -163,7 +163,8 @@ def test_a_failing_registry_is_not_asked_again_at_once(kz, dev, topic, tmp_path)
 
 def test_a_download_fails_if_the_filter_lacked_a_schema(api, dev, topic):
     fill(dev, topic, *(b"\0" + (1000 + i).to_bytes(4, "big") for i in range(201)))
-    assert "not requested" in api.error(f"topics/{topic}/download", order="oldest", where="n = 1")["message"]
+    assert "not requested" in api.error(f"topics/{topic}/download", order="oldest", value="text")["message"]
+    assert "schema 1000: not found" in api.error(f"topics/{topic}/download", where="n = 1")["message"]
 
 
 @pytest.mark.slow
@@ -177,7 +178,7 @@ def test_the_requests_to_a_slow_registry_are_bounded_too(kz, dev, topic, tmp_pat
     with SlowRegistry() as registry:
         (tmp_path / "client").write_text(f"schema.registry.url={registry.url}\n")
         with console.Console(kz, tmp_path, "-b", dev.bootstrap, "--command-config", tmp_path / "client") as ui:
-            error = ui.api().error(f"topics/{topic}/download", order="oldest", where="n = 1")
+            error = ui.api().error(f"topics/{topic}/download", order="oldest", value="text")
         assert "not requested" in error["message"] and len(registry.requests) == 200
 
 

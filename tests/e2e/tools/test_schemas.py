@@ -186,6 +186,34 @@ def test_only_a_filter_that_needs_the_schema_stops(own_dev):
     assert "there is no topic _schemas" in own_dev.tool("consume", "t", "--where", "n = 1", check=1).stderr
 
 
+def test_a_group_keeps_the_record_whose_schema_the_registry_does_not_know(dev, topic):
+    create(dev, topic, binary_records(b"\0\0\0\0\1\2"))
+    with Registry() as registry:
+        command = topic, "--schema-registry", registry.url, "--where", "n = 1", "--group", topic
+        assert f"stopped before {topic}-0@0: schema 1" in dev.tool("consume", *command, check=1).stderr
+        registry.register("late", {"schema": COUNTER})
+        assert consume(dev, *command) == ['{"n":1}']
+
+
+def test_field_numbers_do_not_replace_an_unavailable_schema_in_a_filter(dev, topic):
+    create(dev, topic, binary_records(b"\0\0\0\0\1\0\x08\7"))
+    with Registry() as registry:
+        registry.register("a", {"schemaType": "PROTOBUF", "schema": "message A { optional int32 n = 1; }"})
+        registry.statuses["/schemas/ids/1"] = 503
+        command = topic, "--schema-registry", registry.url, "--decode", "protobuf"
+        for condition in ("--where", "n = 7"), ("--grep", '"n"'):
+            assert "stopped before" in dev.tool("consume", *command, *condition, "--group", topic, check=1).stderr
+        shown = dev.tool("consume", *command, check=0)
+        assert shown.stdout == '{"1":7}\n' and "503" in shown.stderr
+        registry.statuses.clear()
+        assert consume(dev, *command, "--where", "n = 7", "--group", topic) == ['{"n":7}']
+
+
+def test_a_binary_key_is_a_column_without_a_schema(own_dev):
+    create(own_dev, "t", json.dumps({"key": binary(b"\0\0\0\0\1abc"), "value": '{"n": 1}'}))
+    assert own_dev.tool("consume", "t", "--fields", "@key,n", check=0).stdout.endswith('abc"\t1\n')
+
+
 def record_of(name, field="order"):
     return {"type": "record", "name": name, "fields": [{"name": field, "type": "string"}]}
 

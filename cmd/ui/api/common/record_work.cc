@@ -32,7 +32,7 @@ void add_decoded_part(json::object& out, const char* name, const schema::Decoded
                       const schema::ChosenSchema& file) {
   if (!part.json && !part.error) return;
   json::object& shown = out[name].emplace_object();
-  if (part.error) {
+  if (!part.json) {
     shown["error"] = part.error->message;
     return;
   }
