@@ -156,7 +156,7 @@ def test_every_verb_respects_an_edited_unit(cluster):
 def test_a_cluster_with_the_same_names_leaves_the_units_alone(cluster):
     pids = cluster.pids()
     cluster.hosts["kafka4"].sh(f"""mkdir /srv/trial; cd /srv/trial; kz={INSTALL_DIR}/broker/current/kz
-        $kz deploy init --local 1 --port-offset 1000; sed -i s/hosts.node1/hosts.kafka4/ cluster.toml
+        $kz deploy init --local 1 --port-offset 100; sed -i s/hosts.node1/hosts.kafka4/ cluster.toml
         $kz deploy apply --yes
         sed -i '/^.hosts.kafka4./a service = "systemd"' cluster.toml
         if $kz deploy apply --yes --accept-outage > out; then exit 1; fi; grep 'give this one another name' out
