@@ -106,6 +106,8 @@ TEST_CASE("a client that checks its servers can move from a new leader to a foll
   f.up();
   for (const Zxid zxid : {0x1'0000'0095, 0x2'0000'0000}) {
     f.client->exists("/x", {}, [](KeeperCode, const zk::Stat&) {});
+    f.executor.settle();
+    REQUIRE(!f.requests.empty());
     f.reply(f.requests.back().xid, zxid, KeeperCode::kNoNode);
   }
 
