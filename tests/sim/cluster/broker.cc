@@ -120,6 +120,7 @@ void SimBroker::check_role(broker::Partition& partition, const broker::Partition
   }
   if (state.is_leader && seen.led != state.leader_epoch) {
     seen.led = state.leader_epoch;
+    led_epochs_.emplace(tp, state.leader_epoch);
     const Offset end = log.log_end_offset();
     note(fmt::format("LEADS {} epoch {} from {}", tp.text(), state.leader_epoch, end));
     const StoredLog batches = stored(tp);
@@ -170,9 +171,14 @@ void SimBroker::check(broker::Partition& partition) {
                                        id_, end, seen.high_watermark));
   }
   seen.high_watermark = std::clamp(seen.high_watermark, upper, end);
-  const LeaderEpoch leads_in = state.is_leader ? state.leader_epoch : -1;
-  seen.checked = read_batches(log, std::max(std::min(seen.checked, end), start), upper,
-                              [&](Bytes batch) { committed_.holds(id_, leads_in, tp, batch); });
+  const auto visit = [&](Bytes batch) {
+    // A leader can still commit its own records in the step that stops it, after which nothing is left to inspect.
+    const kafka::BatchView view(batch);
+    const bool at_stop = view.last_offset() < seen.loaded_high_watermark && view.base_offset() >= committed_.end(tp) &&
+                         led_epochs_.contains({tp, view.leader_epoch()});
+    committed_.holds(id_, state.is_leader ? state.leader_epoch : at_stop ? view.leader_epoch() : -1, tp, batch);
+  };
+  seen.checked = read_batches(log, std::max(std::min(seen.checked, end), start), upper, visit);
 }
 
 Offset SimBroker::read_batches(PartitionLog& log, Offset from, Offset upper, const std::function<void(Bytes)>& visit) {

@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -144,6 +145,7 @@ class SimBroker {
   std::map<TopicPartition, Seen> seen_;
   // The highest leader epochs, across restarts.
   std::map<std::pair<TopicPartition, std::string>, LeaderEpoch> epochs_;  // by partition and topic id
+  std::set<std::pair<TopicPartition, LeaderEpoch>> led_epochs_;           // in all of its processes
 };
 
 }  // namespace kz::sim
