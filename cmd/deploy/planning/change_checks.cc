@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <array>
 #include <iterator>
 #include <set>
 
@@ -209,27 +210,43 @@ bool serves_broker(const HostSpec& host, const HostFacts& facts, const Release& 
   return false;
 }
 
+bool have_same_client_addresses(const Release& first, const Release& second) {
+  const Settings a = release_settings(first), b = release_settings(second);
+  return std::ranges::all_of(
+      std::array{"clientPort", "clientPortAddress", "secureClientPort", "secureClientPortAddress"},
+      [&](const char* key) { return setting_or(a, key) == setting_or(b, key); });
+}
+
 }  // namespace
 
 void check_zookeeper_addresses(const ClusterSpec& spec, const ClusterFacts& facts,
                                const std::map<ServerName, Release>& targets, const std::string& leaving,
                                cmd::Findings& out) {
   std::vector<std::string> stranded;
-  for (const auto& [name, broker_host] : facts.hosts) {
-    if (!broker_host.broker.running()) continue;
+  std::string unreachable;
+  for (const HostSpec* broker_host : hosts_with(spec, Role::kBroker)) {
+    // The broker of an unreachable host may be running, with the addresses that the servers have now.
+    const std::string& name = broker_host->name;
+    const ServerFacts* broker = facts.hosts.contains(name) ? &facts.hosts.at(name).broker : nullptr;
+    if (broker != nullptr ? !broker->running() : name == leaving) continue;
     bool served_now = false, served_later = false;
     for (const HostSpec* host : hosts_with(spec, Role::kZooKeeper)) {
       const auto found = facts.hosts.find(host->name);
       if (found == facts.hosts.end() || !found->second.zookeeper.current) continue;
       const ServerFacts& server = found->second.zookeeper;
-      const auto serves = [&, &broker = *broker_host.broker.started](const Release& release) {
-        return serves_broker(*host, found->second, release, broker);
+      const Release now = server.started.value_or(*server.current);
+      const auto serves = [&](const Release& release) {
+        return broker != nullptr ? serves_broker(*host, found->second, release, *broker->started)
+                                 : have_same_client_addresses(release, now);
       };
       const auto target = targets.find({host->name, Role::kZooKeeper});
-      served_now |= serves(server.started.value_or(*server.current));
+      served_now |= serves(now);
       served_later |= host->name != leaving && serves(target != targets.end() ? target->second : *server.current);
     }
-    if (served_now && !served_later) stranded.push_back(name);
+    if (!served_now || served_later) continue;
+    stranded.push_back(name);
+    if (broker == nullptr)
+      unreachable = fmt::format("bring {} back, or undo the change and remove that host. Then ", name);
   }
 
   if (stranded.empty()) return;
@@ -239,8 +256,8 @@ void check_zookeeper_addresses(const ClusterSpec& spec, const ClusterFacts& fact
            "no address that the running broker on {} knows would work again, so acknowledged records could be lost",
            fmt::join(stranded, " and on ")),
        leaving.empty()
-           ? "run `kz deploy stop`, and then this command again. In an ensemble of several servers, you can instead "
-             "change one at a time, with `kz deploy apply` after each"
+           ? unreachable + "run `kz deploy stop`, and then this command again. In an ensemble of several servers, you "
+                           "can instead change one at a time, with `kz deploy apply` after each"
            : fmt::format(
                  "with the new ZooKeeper server in cluster.toml, run `kz deploy apply --accept-outage`, and then "
                  "`kz deploy remove {} --accept-outage`",

@@ -498,6 +498,20 @@ TEST_CASE("destroy and remove leave servers alone that have no record of this cl
   CHECK(cluster.hosts["h4"].record.deploy_id == cluster.deploy_id);
 }
 
+TEST_CASE("the broker of an unreachable host keeps a ZooKeeper address that works") {
+  Installed cluster(2, 1);
+  cluster.run.accept_outage = true;
+  REQUIRE(cluster.stop({.hosts = {"h1"}, .role = Role::kBroker}) == "");
+  cluster.hosts["h2"].reachable = false;
+  cluster.set(Role::kZooKeeper, "clientPortAddress", "10.2.0.1");
+  CHECK(cluster.apply().contains("no address that the running broker on h2 knows"));
+  CHECK(cluster.events("restart") == "");
+
+  cluster.hosts["h2"].reachable = true;
+  REQUIRE(cluster.stop() == "");
+  CHECK(cluster.apply() == "");
+}
+
 TEST_CASE("a new host is installed while a host is dead") {
   Installed cluster;
   cluster.hosts["h3"].reachable = false;
