@@ -15,6 +15,7 @@
 #include "cmd/deploy/operations/zookeeper_roll.h"
 #include "cmd/deploy/planning/change_checks.h"
 #include "cmd/deploy/planning/identity.h"
+#include "cmd/deploy/planning/overrides.h"
 #include "cmd/deploy/planning/preflight.h"
 #include "cmd/deploy/planning/topology.h"
 #include "core/base/result.h"
@@ -59,11 +60,12 @@ class HostRemoval {
     KZ_RETURN_IF_ERROR(check_remaining_cluster());
     KZ_TRY(facts_, lock_and_gather_facts(deployment_, options_.lock_owner, options_.run.stall_timeout_ms));
     KZ_RETURN_IF_ERROR(reject_problems(frontend_, leaving_host_findings(deployment_.spec(), facts_, options_)));
-    if (!options_.applies_file) KZ_RETURN_IF_ERROR(require_no_other_changes());
+    never_joined_ = has_never_joined();
+    if (!options_.applies_file && !never_joined_) KZ_RETURN_IF_ERROR(require_no_other_changes());
     KZ_RETURN_IF_ERROR(confirm());
 
     if (removes(Role::kBroker)) KZ_RETURN_IF_ERROR(remove_broker());
-    if (removes(Role::kZooKeeper)) KZ_RETURN_IF_ERROR(remove_zookeeper());
+    if (removes(Role::kZooKeeper) && !never_joined_) KZ_RETURN_IF_ERROR(remove_zookeeper());
 
     KZ_RETURN_IF_ERROR(check_interrupt(frontend_));
     KZ_RETURN_IF_ERROR(uninstall());
@@ -97,6 +99,15 @@ class HostRemoval {
     if (!reachable_ && !removes_host() && removes(Role::kZooKeeper)) return deployment_.require_all_hosts();
     if (reject_only_problems(frontend_, check_spec(remaining_))) return {};
     return failure(fmt::format("the cluster cannot do without {}", host_.name));
+  }
+
+  // Whether the host has no server, and the cluster knows none of its ids. Its removal then changes no other server, so
+  // it can precede that of another host whose installation has failed too.
+  bool has_never_joined() const {
+    if (!reachable_ || is_installed(Role::kBroker) || is_installed(Role::kZooKeeper)) return false;
+    if (facts_.hosts.at(host_.name).had_data || (host_.zookeeper && is_still_member())) return false;
+    return !host_.broker || (facts_.kafka && registered_broker(facts_, host_.broker->id) == nullptr &&
+                             std::ranges::count(facts_.kafka->down_brokers, host_.broker->id) == 0);
   }
 
   // The keys that name the leaving ZooKeeper server do not count, because an interrupted removal has changed some.
@@ -198,7 +209,7 @@ class HostRemoval {
                                   count_text(drain.partitions_total, "replica"), megabytes_text(drain.bytes_total)));
     }
 
-    if (removes(Role::kZooKeeper)) {
+    if (removes(Role::kZooKeeper) && !never_joined_) {
       KZ_TRY(Plan plan, plan_without_zookeeper());
       check_zookeeper_addresses(deployment_.spec(), facts_, {}, host_.name, plan.findings);
       frontend_.print(name(Role::kZooKeeper) + ": remove it from the ensemble");
@@ -346,6 +357,7 @@ class HostRemoval {
   const bool reachable_;
   ClusterSpec remaining_;
   ClusterFacts facts_;
+  bool never_joined_ = false;
 };
 
 }  // namespace

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <ranges>
 #include <string>
 #include <vector>
 
@@ -576,6 +577,25 @@ TEST_CASE("remove rejects a file with another change, until that is applied or u
   if (applies) REQUIRE(cluster.apply() == "");
   cluster.run.accept_outage = true;
   CHECK(cluster.remove("h4") == "");
+}
+
+TEST_CASE("two new hosts that do not start are removed again") {
+  for (const int voters : {3, 5}) {
+    Installed cluster;
+    cluster.grow(5, voters);
+    for (HostSpec& host : cluster.spec.hosts | std::views::drop(3)) {
+      host.broker->settings[kFaultKey] = kExitsAtStartup;
+      if (host.zookeeper) host.zookeeper->settings[kZooKeeperFaultKey] = kExitsAtStartup;
+    }
+    REQUIRE(cluster.apply() != "");
+    cluster.take_events();
+    for (const char* host : {"h5", "h4"}) {
+      CHECK(cluster.remove(host) == "");
+      cluster.spec.hosts.pop_back();
+    }
+    CHECK(cluster.apply() == "");
+    CHECK(cluster.events("restart") == "");
+  }
 }
 
 TEST_CASE("remove neither installs another binary nor starts a stopped server") {
