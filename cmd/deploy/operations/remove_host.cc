@@ -188,6 +188,29 @@ class HostRemoval {
     return plan;
   }
 
+  // The removal starts none of the other servers, so a serving ensemble must not need the votes of stopped ones.
+  void check_stopped_voters(cmd::Findings& out) const {
+    HostNames stopped;
+    size_t voter_count = 0;
+    for (const HostSpec* host : hosts_with(remaining_, Role::kZooKeeper)) {
+      if (host->zookeeper->observer) continue;
+      ++voter_count;
+      if (!facts_.hosts.at(host->name).zookeeper.running()) stopped.push_back(host->name);
+    }
+    if (stopped.empty()) return;
+
+    if (zookeeper_leader(facts_.zookeeper) && 2 * stopped.size() >= voter_count) {
+      out.push_back(
+          {cmd::Level::kProblem, "ZooKeeper", "the running servers are no quorum without " + host_.name,
+           fmt::format("run `kz deploy start --role zookeeper --host {}` first, or remove a broken server first",
+                       fmt::join(stopped, ","))});
+    } else {
+      out.push_back({cmd::Level::kWarning, servers_text(remaining_, stopped, Role::kZooKeeper),
+                     "a stopped server keeps the old ensemble in its configuration",
+                     "start it with `kz deploy apply` after the removal"});
+    }
+  }
+
   // Prints what the removal will do, fails if it is not safe, and asks the operator. No server has been changed yet.
   Fallible<void> confirm() {
     if (!reachable_) {
@@ -212,6 +235,7 @@ class HostRemoval {
     if (removes(Role::kZooKeeper) && !never_joined_) {
       KZ_TRY(Plan plan, plan_without_zookeeper());
       check_zookeeper_addresses(deployment_.spec(), facts_, {}, host_.name, plan.findings);
+      check_stopped_voters(plan.findings);
       frontend_.print(name(Role::kZooKeeper) + ": remove it from the ensemble");
       if (!plan.changes.empty()) frontend_.print(plan_text(plan));
       KZ_RETURN_IF_ERROR(reject_problems(frontend_, plan.findings));

@@ -610,6 +610,17 @@ TEST_CASE("remove neither installs another binary nor starts a stopped server") 
   CHECK(!cluster.started_value("h1", Role::kBroker, "zookeeper.connect").contains("h6"));
 }
 
+TEST_CASE("remove does not leave ZooKeeper to a stopped server") {
+  Installed cluster(4, 3);
+  cluster.run.accept_outage = true;
+  cluster.server("h2", Role::kZooKeeper).started.reset();
+  CHECK(cluster.remove("h3").contains("the running servers are no quorum without h3"));
+  CHECK(cluster.events() == "");
+
+  REQUIRE(cluster.start({.hosts = {"h2"}, .role = Role::kZooKeeper}) == "");
+  CHECK(cluster.remove("h3") == "");
+}
+
 TEST_CASE("a ZooKeeper server that cannot start is removed") {
   for (const int voters : {4, 5}) {
     Installed cluster(5, voters);
