@@ -73,12 +73,11 @@ Fallible<void> read_broker_overrides(cmd::AdminSession& kafka, BrokerState& brok
   return {};
 }
 
-Settings read_cluster_overrides(cmd::AdminSession& kafka) {
-  const auto described = kafka.run(admin::describe_configs, {.resource_type = kBrokerResource, .names = {""}});
+Fallible<Settings> read_cluster_overrides(cmd::AdminSession& kafka) {
+  auto described = kafka.run(admin::describe_configs, {.resource_type = kBrokerResource, .names = {""}});
+  KZ_TRY(const auto entries, to_outcome("read the settings of all brokers", std::move(described.at(""))));
   Settings overrides;
-  if (const auto& entries = described.at("")) {
-    for (const admin::ConfigEntry& entry : *entries) overrides[entry.name] = entry.value.value_or("");
-  }
+  for (const admin::ConfigEntry& entry : entries) overrides[entry.name] = entry.value.value_or("");
   return overrides;
 }
 
@@ -105,14 +104,19 @@ Fallible<KafkaState> handle_query_kafka(AgentSession& session, const QueryKafka&
     for (const admin::Diagnosis& d : admin::diagnose_offline_partitions(offline))
       state.offline_remedies[d.message] = d.advice;
   }
-  const Settings cluster_overrides = request.overrides ? read_cluster_overrides(*kafka) : Settings{};
+  const Fallible<Settings> cluster_overrides = request.overrides ? read_cluster_overrides(*kafka) : Settings{};
   for (const client::ClusterNode& node : cluster.nodes) {
-    BrokerState broker{node.id, host_port_text(node.host, node.port), replica_counts[node.id], {}, cluster_overrides};
+    BrokerState broker{node.id,
+                       host_port_text(node.host, node.port),
+                       replica_counts[node.id],
+                       {},
+                       cluster_overrides.value_or(Settings())};
     // A broker that hangs or was killed stays registered for a while. It counts as down, because a plan must not
     // conclude that it has no overrides.
     if (request.overrides) {
       const Fallible<void> read = read_broker_overrides(*kafka, broker);
       if (!read && read.error().code == Errc::kUnavailable) continue;
+      broker.overrides_unknown = !read || !cluster_overrides;
     }
     state.brokers.push_back(std::move(broker));
     replica_counts.erase(node.id);

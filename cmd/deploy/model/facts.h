@@ -121,10 +121,12 @@ struct BrokerState {
   int32_t id = 0;
   std::string address{};  // HOST:PORT
   int64_t replica_count = 0;
-  Settings broker_overrides{};   // dynamic settings of this broker
-  Settings cluster_overrides{};  // dynamic settings of all brokers
+  Settings broker_overrides{};     // dynamic settings of this broker
+  Settings cluster_overrides{};    // dynamic settings of all brokers
+  bool overrides_unknown = false;  // the broker has not revealed them, so they must be read from ZooKeeper
 };
-BOOST_DESCRIBE_STRUCT(BrokerState, (), (id, address, replica_count, broker_overrides, cluster_overrides))
+BOOST_DESCRIBE_STRUCT(BrokerState, (),
+                      (id, address, replica_count, broker_overrides, cluster_overrides, overrides_unknown))
 
 struct KafkaState {
   std::string cluster_id{};

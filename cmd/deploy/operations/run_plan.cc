@@ -80,7 +80,8 @@ cmd::Findings stored_override_findings(const Deployment& deployment, const Clust
   for (const ServerChange& change : plan.changes) {
     if (change.server.role != Role::kBroker || !needs_staging(change)) continue;
     const HostSpec& host = deployment.host(change.server.host);
-    if (registered_broker(facts, host.broker->id) != nullptr) continue;
+    const BrokerState* registered = registered_broker(facts, host.broker->id);
+    if (registered != nullptr && !registered->overrides_unknown) continue;
 
     const Fallible<BrokerState> stored = deployment.call_kafka(ReadStoredOverrides{host.broker->id});
     if (!stored) {

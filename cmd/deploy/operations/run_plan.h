@@ -49,8 +49,8 @@ struct RunOptions {
 Fallible<void> check_outages(Deployment& deployment, const ClusterFacts& facts, const Plan& plan,
                              const RunOptions& options);
 
-// Adds the findings of check_overrides() for the brokers of the plan that are not registered. They need ZooKeeper, so
-// if it is not serving, run_plan() reports them after it has started it.
+// Adds the findings of check_overrides() for the brokers of the plan that have not reported their dynamic settings.
+// They need ZooKeeper, so if it is not serving, run_plan() reports them after it has started it.
 void add_stored_overrides(const Deployment& deployment, const ClusterFacts& facts, Plan& plan);
 
 // Runs CheckSandbox for each server that the plan starts with a new release.

@@ -297,6 +297,25 @@ def test_restart_kills_a_broker_that_hangs(kz, tmp_path, count):
         assert cluster.pids()[hung["host"], "broker"] != hung["pid"]
 
 
+def test_a_dynamic_setting_that_the_broker_does_not_reveal_blocks_a_change(kz, tmp_path):
+    with contextlib.closing(PseudoCluster(kz, tmp_path, 1)) as cluster:
+        cluster.set("kafka", "authorizer.class.name", "kafka.security.authorizer.AclAuthorizer")
+        cluster.set("kafka", "allow.everyone.if.no.acl.found", True)
+        cluster.deploy("apply")
+        cluster.tool("configs", "--alter", "--broker-defaults", "--add-config", "log.retention.ms=3600000")
+        cluster.tool(
+            "acls",
+            "--add",
+            "--allow-principal",
+            "User:*",
+            "--cluster",
+            "--operation=ClusterAction",
+            "--operation=Alter",
+        )
+        cluster.set("kafka", "log.retention.ms", -1)
+        assert "so the change would have no effect" in output(cluster.deploy("plan", check=1))
+
+
 def test_a_host_that_cannot_be_locked_is_removed_and_an_earlier_backup_is_restored(kz, tmp_path):
     with contextlib.closing(PseudoCluster(kz, tmp_path, 1)) as cluster:
         cluster.add_host(2, zookeeper=False)
