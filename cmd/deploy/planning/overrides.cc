@@ -123,7 +123,9 @@ void check_overrides(const ClusterSpec& spec, const ClusterFacts& facts, const H
                                   : "this broker",
                       hidden.empty() ? "" : hidden + " in ",
                       blocks && changes ? ", so the change would have no effect" : ""),
-          fmt::format("delete it with `{}`", deletion_command(spec, facts, host, scope, key))};
+          // The broker may find its earlier records, as after a restore, and those may depend on the setting.
+          fmt::format("{}delete it with `{}`", inherited && blocks ? "put its value into cluster.toml, or " : "",
+                      deletion_command(spec, facts, host, scope, key))};
       // A running broker does not read its file again, and the value that it returns to may be a shorter retention.
       if (!exposed.empty()) {
         finding.remedy = fmt::format(

@@ -675,6 +675,7 @@ TEST_CASE("a new broker does not start with the dynamic settings of an earlier o
     cluster.set(Role::kBroker, "log.retention.ms", "6");
     cluster.take_events();
     CHECK(cluster.apply().contains("of an earlier broker"));
+    CHECK(cluster.printed_findings.back().remedy.starts_with("put its value into cluster.toml, or delete it"));
     CHECK(!cluster.events("start").contains("broker"));
   }
 
