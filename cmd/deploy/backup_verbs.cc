@@ -38,7 +38,7 @@ Fallible<int> run_restore(const VerbCall& call) {
   }
   spec.cluster_id = snapshot.cluster_id();
 
-  // The snapshot has the dynamic settings that `apply` made from the file of that time. They would override today's
+  // A snapshot of 0.4.0 has the dynamic settings that it made from the file of that time. They would override today's
   // file, even if it no longer has their keys.
   const std::string copy = path + "/cluster.toml";
   const Fallible<std::string> text = read_spec_text(copy);

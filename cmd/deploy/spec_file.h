@@ -29,7 +29,8 @@ Fallible<std::string> read_spec_text(const std::string& path);
 // Keeps the file's permissions, and a symbolic link to it.
 Fallible<void> replace_spec_text(const std::string& path, const std::string& text);
 
-// Formats a spec with comments. Values that all hosts share are written once, and defaults are omitted.
+// Formats a result of initial_spec() with comments. Values that all hosts share are written once, and defaults are
+// omitted.
 std::string spec_text(const ClusterSpec& spec);
 // Fails if the file exists.
 Fallible<void> write_spec_file(const std::string& path, const ClusterSpec& spec);

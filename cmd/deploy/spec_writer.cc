@@ -1,11 +1,8 @@
-// Formats a ClusterSpec as TOML. See spec_file.h.
+// Formats the ClusterSpec of `kz deploy init` as TOML. See spec_file.h.
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
-#include <algorithm>
-#include <functional>
+#include <map>
 #include <optional>
-#include <utility>
 
 #include "cmd/deploy/planning/spec_rules.h"
 #include "cmd/deploy/planning/topology.h"
@@ -17,10 +14,6 @@ namespace {
 std::string toml_string(std::string_view text) {
   std::string out = "\"";
   for (const char c : text) {
-    if (const auto byte = static_cast<unsigned char>(c); byte < ' ' || byte == 0x7f) {
-      out += fmt::format("\\u{:04x}", byte);
-      continue;
-    }
     if (c == '"' || c == '\\') out += '\\';
     out += c;
   }
@@ -32,22 +25,10 @@ std::string toml_key(const std::string& key) {
   return !key.empty() && key.find_first_not_of(kBare) == std::string::npos ? key : toml_string(key);
 }
 
-std::string toml_list(std::vector<std::string> items) {
-  for (std::string& item : items) item = toml_string(item);
-  return fmt::format("[{}]", fmt::join(items, ", "));
-}
-
-// Omits the quotes if the value reads back as the same text.
-std::string toml_value(const std::string& value) {
-  const std::string_view digits = std::string_view(value).substr(value.starts_with('-') ? 1 : 0);
-  const bool number = !digits.empty() && digits.size() <= 18 && (!digits.starts_with('0') || value == "0") &&
-                      digits.find_first_not_of("0123456789") == std::string_view::npos;
-  return number || value == "true" || value == "false" ? value : toml_string(value);
-}
-
-std::string toml_assignments(const Settings& settings, const std::string& prefix = {}) {
+// The values of initial_spec() are numbers.
+std::string toml_assignments(const Settings& settings) {
   std::string out;
-  for (const auto& [key, value] : settings) out += prefix + toml_key(key) + " = " + toml_value(value) + "\n";
+  for (const auto& [key, value] : settings) out += toml_key(key) + " = " + value + "\n";
   return out;
 }
 
@@ -61,12 +42,6 @@ struct HostAssignment {
 
 std::vector<HostAssignment> host_assignments(const ClusterSpec& spec, const HostSpec& host, const std::string& ssh) {
   const bool local = is_local(host);
-  const auto unless_local = [&](const std::string& text) { return local ? "" : text; };
-  const auto service = [](ServiceManager manager) {
-    return toml_string(manager == ServiceManager::kAuto   ? "auto"
-                       : manager == ServiceManager::kNone ? "none"
-                                                          : "systemd");
-  };
   std::vector<HostAssignment> out{{"local", local ? "true" : "false", "false"}};
   const auto add_port = [&](const char* key, uint16_t port, uint16_t standard) {
     out.push_back({key, std::to_string(port), std::to_string(standard)});
@@ -75,20 +50,15 @@ std::vector<HostAssignment> host_assignments(const ClusterSpec& spec, const Host
   out.push_back({"address", toml_string(host.address), toml_string(local ? "localhost" : destination_host(ssh))});
   if (host.zookeeper) out.push_back({"zookeeper-id", std::to_string(host.zookeeper->id), "", false});
   if (host.broker) out.push_back({"broker-id", std::to_string(host.broker->id), "", false});
-  out.push_back({"user", toml_string(host.user), toml_string(unless_local(kDefaultUser))});
-  out.push_back({"service", service(host.service), service(local ? ServiceManager::kNone : ServiceManager::kAuto)});
-  out.push_back(
-      {"install-dir", toml_string(host.install_dir), unless_local(toml_string(default_install_dir(spec.name)))});
+  out.push_back({"install-dir", toml_string(host.install_dir), toml_string(default_install_dir(spec.name))});
   // The data directories are written even if they are the defaults, because users look for them first.
   if (const auto& broker = host.broker) {
-    out.push_back({"log-dirs", toml_list(broker->log_dirs), ""});
-    out.push_back({"rack", toml_string(broker->rack), toml_string(""), false});
+    out.push_back({"log-dirs", "[" + toml_string(broker->log_dirs.front()) + "]", ""});
     add_port("port", broker->port, BrokerSpec{}.port);
     add_port("internal-port", broker->internal_port, BrokerSpec{}.internal_port);
   }
   if (const auto& server = host.zookeeper) {
     out.push_back({"zookeeper-dir", toml_string(server->data_dir), ""});
-    out.push_back({"observer", server->observer ? "true" : "false", "false", false});
     add_port("zookeeper-port", server->client_port, ZooKeeperSpec{}.client_port);
     add_port("quorum-port", server->quorum_port, ZooKeeperSpec{}.quorum_port);
     add_port("election-port", server->election_port, ZooKeeperSpec{}.election_port);
@@ -129,17 +99,6 @@ std::string extract_defaults(std::vector<std::vector<HostAssignment>>& hosts) {
   return out;
 }
 
-Settings shared_settings(const ClusterSpec& spec, Role role) {
-  const std::vector<const HostSpec*> hosts = hosts_with(spec, role);
-  Settings out = hosts.empty() ? Settings() : spec_settings(*hosts.front(), role);
-  out.erase("clientPortAddress");  // a host that is added later has another one
-  for (const HostSpec* host : hosts) {
-    std::erase_if(
-        out, [&](const auto& entry) { return setting_value(spec_settings(*host, role), entry.first) != entry.second; });
-  }
-  return out;
-}
-
 // Returns the login name if all ssh destinations have the same one.
 std::string shared_ssh_user(const ClusterSpec& spec) {
   std::optional<std::string> shared;
@@ -153,39 +112,18 @@ std::string shared_ssh_user(const ClusterSpec& spec) {
   return shared.value_or("");
 }
 
-std::string ssh_table_text(const ClusterSpec& spec, const std::string& user) {
-  const auto host = std::ranges::find_if_not(spec.hosts, is_local);
-  if (host == spec.hosts.end()) return {};
-  std::string out = "\n# Hosts are reached with your own ssh command, so ~/.ssh/config applies.\n[ssh]\n";
-  out += user.empty() ? "# user = \"admin\"  # root, or a user who may run sudo without a password\n"
-                      : "user = " + toml_string(user) + "\n";
-  if (!host->ssh.options.empty()) out += "options = " + toml_list(host->ssh.options) + "\n";
-  if (host->ssh.sudo) out += fmt::format("sudo = {}\n", *host->ssh.sudo);
-  return out;
-}
-
-std::string top_level_text(const ClusterSpec& spec) {
-  std::string out = "# A ZooKeeper and Kafka cluster. After a change, run `kz deploy plan` and `kz deploy apply`.\n";
-  out += "name = " + toml_string(spec.name) + "\n";
-  if (!spec.deploy_id.empty()) out += "deploy-id = " + toml_string(spec.deploy_id) + "\n";
-  if (!spec.ca_fingerprints.empty()) out += fmt::format("ca-sha256 = \"{}\"\n", fmt::join(spec.ca_fingerprints, ","));
-  if (!spec.cluster_id.empty()) out += "cluster-id = " + toml_string(spec.cluster_id) + "\n";
-  out += fmt::format("secure = {}  # TLS, SCRAM and ACLs\n", spec.secure);
-  if (spec.certificate_days != ClusterSpec{}.certificate_days) {
-    out += fmt::format("certificate-days = {}\n", spec.certificate_days);
-  }
-  if (!spec.zookeeper_chroot.empty()) out += "zookeeper-chroot = " + toml_string(spec.zookeeper_chroot) + "\n";
-  for (const auto& [processor, path] : spec.binaries) {
-    out += fmt::format("kz{} = {}\n", processor.empty() ? "" : "." + toml_key(processor), toml_string(path));
-  }
-  return out;
-}
-
 }  // namespace
 
 std::string spec_text(const ClusterSpec& spec) {
   const std::string ssh_user = shared_ssh_user(spec);
-  std::string out = top_level_text(spec) + ssh_table_text(spec, ssh_user);
+  const HostSpec& first = spec.hosts.front();
+  std::string out = "# A ZooKeeper and Kafka cluster. After a change, run `kz deploy plan` and `kz deploy apply`.\n";
+  out += fmt::format("name = {}\nsecure = {}  # TLS, SCRAM and ACLs\n", toml_string(spec.name), spec.secure);
+  if (!is_local(first)) {
+    out += "\n# Hosts are reached with your own ssh command, so ~/.ssh/config applies.\n[ssh]\n";
+    out += ssh_user.empty() ? "# user = \"admin\"  # root, or a user who may run sudo without a password\n"
+                            : "user = " + toml_string(ssh_user) + "\n";
+  }
 
   std::vector<std::vector<HostAssignment>> assignments;
   assignments.reserve(spec.hosts.size());
@@ -196,22 +134,12 @@ std::string spec_text(const ClusterSpec& spec) {
   if (const std::string defaults = extract_defaults(assignments); !defaults.empty()) {
     out += "\n# These keys apply to each host whose own table does not set them.\n[defaults]\n" + defaults;
   }
-  const Settings zookeeper = shared_settings(spec, Role::kZooKeeper), kafka = shared_settings(spec, Role::kBroker);
-  out += "\n# Keys of zoo.cfg.\n[zookeeper]\n" + toml_assignments(zookeeper);
-  out += "\n# Keys of server.properties.\n[kafka]\n" + toml_assignments(kafka);
+  out += "\n# Keys of zoo.cfg.\n[zookeeper]\n" + toml_assignments(first.zookeeper->settings);
+  out += "\n# Keys of server.properties.\n[kafka]\n" + toml_assignments(first.broker->settings);
 
   for (size_t i = 0; i < spec.hosts.size(); ++i) {
-    const HostSpec& host = spec.hosts[i];
-    const std::string table = "hosts." + toml_key(host.name);
-    out += "\n[" + table + "]\n";
+    out += "\n[hosts." + toml_key(spec.hosts[i].name) + "]\n";
     for (const HostAssignment& assignment : assignments[i]) out += assignment.key + " = " + assignment.value + "\n";
-    for (const Role role : kRoles) {
-      if (!host.has(role)) continue;
-      const bool broker = role == Role::kBroker;
-      Settings own = spec_settings(host, role);
-      std::erase_if(own, [&](const auto& entry) { return (broker ? kafka : zookeeper).contains(entry.first); });
-      out += toml_assignments(own, broker ? "kafka." : "zookeeper.");
-    }
   }
   return out;
 }

@@ -1,5 +1,5 @@
-// Fuzzes the reader, the writer and the edits of cluster.toml. An accepted spec must survive writing, and none of its
-// values may add a key to a configuration file or a line to a unit.
+// Fuzzes the reader and the edits of cluster.toml. No value of an accepted spec may add a key to a configuration file
+// or a line to a unit.
 #include <algorithm>
 
 #include "cmd/deploy/planning/preflight.h"
@@ -19,8 +19,6 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const auto spec = parse_spec(text, origin);
   if (!spec) return 0;
   (void)check_spec(*spec);
-  const auto reread = parse_spec(spec_text(*spec), origin);
-  KZ_ASSERT(reread && spec_text(*reread) == spec_text(*spec));
   for (const HostSpec& host : spec->hosts) {
     for (const Role role : kRoles) {
       if (!host.has(role)) continue;

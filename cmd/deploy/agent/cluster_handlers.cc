@@ -20,7 +20,6 @@
 #include "core/admin/cluster.h"
 #include "core/admin/configs.h"
 #include "core/admin/diagnosis.h"
-#include "core/admin/health.h"
 #include "core/admin/partitions/broker_recovery.h"
 #include "core/admin/partitions/stop_safety.h"
 #include "core/config/config_table.h"

@@ -20,6 +20,7 @@
 #include "cmd/deploy/model/agent.h"
 #include "cmd/deploy/system/channel.h"
 #include "cmd/deploy/system/files.h"
+#include "cmd/deploy/system/subprocess.h"
 #include "cmd/process/tool_runtime.h"
 #include "core/base/guarded.h"
 #include "core/base/result.h"

@@ -4,7 +4,7 @@
 #pragma once
 #include <string>
 
-#include "cmd/deploy/system/subprocess.h"
+#include "cmd/deploy/system/account.h"
 
 namespace kz::deploy {
 

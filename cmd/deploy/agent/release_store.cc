@@ -11,7 +11,6 @@
 #include "cmd/deploy/agent/dispatch.h"
 #include "cmd/deploy/agent/systemd.h"
 #include "cmd/deploy/model/layout.h"
-#include "cmd/deploy/planning/render.h"
 #include "cmd/deploy/system/channel.h"
 #include "cmd/deploy/system/files.h"
 #include "cmd/deploy/system/subprocess.h"

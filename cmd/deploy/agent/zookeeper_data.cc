@@ -11,10 +11,10 @@
 #include <utility>
 #include <vector>
 
-#include "cmd/deploy/agent/data_directory.h"
 #include "cmd/deploy/model/backup_requests.h"
 #include "cmd/deploy/planning/metadata_snapshot.h"
 #include "cmd/deploy/planning/topology.h"
+#include "cmd/deploy/system/account.h"
 #include "cmd/deploy/system/files.h"
 #include "core/base/result.h"
 #include "core/text/number.h"

@@ -156,7 +156,7 @@ class Restore {
   // An earlier, shorter retention would delete records within seconds of the start.
   void protect_records() {
     for (const HostSpec* host : hosts_with(spec_, Role::kBroker)) {
-      // `apply` leaves a dynamic setting behind when it changes a running broker, and that would hide the file's.
+      // 0.4.0 left a dynamic setting behind when it changed a running broker, and that would hide the file's.
       snapshot_.drop_overrides(host->broker->id, broker_settings(*host));
     }
     if (!has_records_) return;

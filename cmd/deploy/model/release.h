@@ -3,7 +3,6 @@
 #include <boost/describe.hpp>
 #include <cstdint>
 #include <map>
-#include <optional>
 #include <string>
 
 #include "cmd/deploy/model/spec.h"

@@ -188,6 +188,17 @@ Fallible<void> check_rollback_keeps_members(const ClusterFacts& facts, const Tar
   return {};
 }
 
+// Produces and consumes a record through each of the brokers. See RunCanary.
+Fallible<void> verify_brokers(Deployment& deployment, const std::vector<int32_t>& brokers, int64_t stall_timeout_ms) {
+  Frontend& frontend = deployment.frontend();
+  frontend.progress("producing and consuming a test record");
+  const WaitOptions options{.stall_timeout_ms = std::min(stall_timeout_ms, kCanaryTimeoutMs), .interruptible = false};
+  KZ_RETURN_IF_ERROR(
+      retry_while_unavailable(frontend, options, [&] { return deployment.call_kafka(RunCanary{brokers}); }));
+  frontend.completed(fmt::format("Produced and consumed a record on {}", count_text(std::ssize(brokers), "broker")));
+  return {};
+}
+
 }  // namespace
 
 Plan wanted_plan(const ClusterSpec& spec, const ClusterFacts& facts, bool overwrite_edits) {
@@ -239,16 +250,6 @@ Fallible<Plan> plan_cluster(Deployment& deployment, bool overwrite_edits) {
     plan.findings.push_back({cmd::Level::kProblem, "", entry.second.what(), "`apply` leaves this host out"});
   }
   return plan;
-}
-
-Fallible<void> verify_brokers(Deployment& deployment, const std::vector<int32_t>& brokers, int64_t stall_timeout_ms) {
-  Frontend& frontend = deployment.frontend();
-  frontend.progress("producing and consuming a test record");
-  const WaitOptions options{.stall_timeout_ms = std::min(stall_timeout_ms, kCanaryTimeoutMs), .interruptible = false};
-  KZ_RETURN_IF_ERROR(
-      retry_while_unavailable(frontend, options, [&] { return deployment.call_kafka(RunCanary{brokers}); }));
-  frontend.completed(fmt::format("Produced and consumed a record on {}", count_text(std::ssize(brokers), "broker")));
-  return {};
 }
 
 Fallible<ApplyResult> apply_cluster(Deployment& deployment, const ApplyOptions& options) {

@@ -41,7 +41,4 @@ Fallible<ApplyResult> apply_cluster(Deployment& deployment, const ApplyOptions& 
 // Returns the servers to the releases that they had before the last change. Returns false if there is none to undo.
 Fallible<bool> roll_back_cluster(Deployment& deployment, const ApplyOptions& options);
 
-// Produces and consumes a record through each of the brokers. See RunCanary.
-Fallible<void> verify_brokers(Deployment& deployment, const std::vector<int32_t>& brokers, int64_t stall_timeout_ms);
-
 }  // namespace kz::deploy

@@ -7,8 +7,8 @@
 #include <set>
 #include <string>
 
+#include "cmd/deploy/model/certificate_requests.h"
 #include "cmd/deploy/planning/render.h"
-#include "cmd/deploy/planning/secure_settings.h"
 #include "cmd/deploy/planning/topology.h"
 #include "core/config/config_table.h"
 #include "core/text/escape.h"

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <cctype>
 #include <set>
-#include <utility>
 
 #include "cmd/deploy/model/layout.h"
 #include "cmd/deploy/planning/extra_listeners.h"

@@ -1,7 +1,6 @@
 // Selects the release that each server should run. See plan.h.
 #include <algorithm>
 #include <set>
-#include <utility>
 
 #include "cmd/deploy/planning/identity.h"
 #include "cmd/deploy/planning/plan.h"

@@ -32,9 +32,7 @@ Fallible<void> sync_parent_of(const std::string& path) {
 
 // Sets the permissions explicitly, because the umask must not apply.
 bool apply_file_mode(int fd, const FileMode& mode) {
-  return ((!mode.group && !mode.owner) || ::fchown(fd, mode.owner.value_or(static_cast<uid_t>(-1)),
-                                                   mode.group.value_or(static_cast<gid_t>(-1))) == 0) &&
-         ::fchmod(fd, mode.permissions) == 0;
+  return (!mode.group || ::fchown(fd, static_cast<uid_t>(-1), *mode.group) == 0) && ::fchmod(fd, mode.permissions) == 0;
 }
 
 }  // namespace
@@ -87,9 +85,7 @@ std::vector<std::string> list_directory(const std::string& path) {
 
 Fallible<bool> write_text(const std::string& path, std::string_view contents, FileMode mode) {
   if (struct stat info{}; ::lstat(path.c_str(), &info) == 0) {
-    const bool has_mode = (info.st_mode & 07777) == mode.permissions &&
-                          info.st_gid == mode.group.value_or(info.st_gid) &&
-                          info.st_uid == mode.owner.value_or(info.st_uid);
+    const bool has_mode = (info.st_mode & 07777) == mode.permissions && info.st_gid == mode.group.value_or(info.st_gid);
     if ((has_mode || S_ISLNK(info.st_mode)) && read_text(path, contents.size()) == contents) return false;
     // The rename would replace a device, or a link such as /dev/stdout, instead of writing to it.
     if (!S_ISREG(info.st_mode))

@@ -25,11 +25,10 @@ bool path_exists(const std::string& path);
 // Returns the sorted names in a directory; none if it cannot be read.
 std::vector<std::string> list_directory(const std::string& path);
 
-// The owner of a new file is the effective user, unless `owner` is set.
+// The owner of a new file is the effective user.
 struct FileMode {
   mode_t permissions = 0644;
   std::optional<gid_t> group{};
-  std::optional<uid_t> owner{};
 };
 
 // The next three functions are atomic and durable. They return false, and touch nothing, if there is nothing to change.

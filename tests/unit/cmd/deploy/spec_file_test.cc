@@ -122,11 +122,6 @@ TEST_CASE("each mistake in cluster.toml is one error with its line") {
   CHECK_CONTAINS_TEXT(parse_spec(three_hosts("zz = 1\naa = 1")).error().what(), "\ncluster.toml:3: unknown key 'aa'");
 }
 
-TEST_CASE("a written spec reads back the same") {
-  const ClusterSpec full = parsed_spec(full_spec_text());
-  CHECK(spec_json(parsed_spec(spec_text(full))) == spec_json(full));
-}
-
 TEST_CASE("init chooses the ensemble and the factors, and its file passes the checks") {
   struct Case {
     size_t hosts, voters;
@@ -186,7 +181,7 @@ TEST_CASE("an edit keeps the file's permissions and a link to it") {
   const test::TempDir dir;
   const std::string path = dir.path + "/real.toml", link = dir.path + "/cluster.toml";
   CHECK_CONTAINS_TEXT(read_spec_file(path).error().remedy, "kz deploy init");
-  const ClusterSpec spec = parsed_spec(three_hosts());
+  const ClusterSpec spec = initial_spec({.hosts = {"a", "b", "c"}}).value();
   REQUIRE(write_spec_file(path, spec));
   CHECK_CONTAINS_TEXT(write_spec_file(path, spec).error().what(), "already exists");
   fs::permissions(path, fs::perms(0640));
