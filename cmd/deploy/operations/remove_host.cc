@@ -131,6 +131,9 @@ class HostRemoval {
       const std::optional<Release>& current = server_facts(facts_, server)->current;
       std::vector<Difference> pending = current ? release_differences(*current, target) : std::vector<Difference>();
       std::erase_if(pending, is_part_of_removal);
+      // An earlier removal has left a stopped broker as it was, and that broker may be broken.
+      if (!server_facts(facts_, server)->running())
+        std::erase_if(pending, [](const Difference& each) { return each.key == "zookeeper.connect"; });
       if (current && pending.empty()) continue;
 
       std::string remedy = "undo it in the file, or run `kz deploy apply` first";

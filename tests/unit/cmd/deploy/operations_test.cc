@@ -610,6 +610,18 @@ TEST_CASE("remove neither installs another binary nor starts a stopped server") 
   CHECK(!cluster.started_value("h1", Role::kBroker, "zookeeper.connect").contains("h6"));
 }
 
+TEST_CASE("a stopped broker that an earlier removal has left out is no pending change") {
+  Installed cluster(6, 4);
+  cluster.run.accept_outage = true;
+  for (const char* host : {"h5", "h6"}) {
+    cluster.server(host, Role::kBroker).started.reset();
+    cluster.server(host, Role::kBroker).replica_count = 0;
+  }
+  REQUIRE(cluster.remove("h4") == "");
+  cluster.spec.hosts.erase(cluster.spec.hosts.begin() + 3);
+  CHECK(cluster.remove("h6") == "");
+}
+
 TEST_CASE("remove does not leave ZooKeeper to a stopped server") {
   Installed cluster(4, 3);
   cluster.run.accept_outage = true;
