@@ -143,14 +143,15 @@ def test_ensemble_grows_from_three_to_five(cluster):
 
 def test_every_verb_respects_an_edited_unit(cluster):
     host, unit = cluster.hosts["kafka4"], "/etc/systemd/system/kz-kafka-kafka4-broker.service"
-    host.sh(f"sed -i '/^.Service./a Nice=1' {unit}; systemctl daemon-reload")
+    host.sh(f"""sed -n 's/^ExecStart=/exec /p' {unit} > /opt/start.sh; chmod 644 /opt/start.sh
+                sed -i 's|^ExecStart=.*|ExecStart=/bin/sh /opt/start.sh|' {unit}; systemctl daemon-reload""")
     for verb in "restart --yes", "stop --yes", "start":
         cluster.deploy(*verb.split(), "--host", "kafka4", "--role", "broker")
     for verb in "apply", "remove kafka4", "destroy":
         assert "--overwrite-edits" in cluster.deploy(*verb.split(), "--yes", check=1).output
-    assert "Nice=1" in host.sh(f"cat {unit}")
+    assert "start.sh" in host.sh(f"cat {unit}")
     cluster.deploy("apply", "--yes", "--overwrite-edits")
-    assert "Nice=1" not in host.sh(f"cat {unit}")
+    assert "start.sh" not in host.sh(f"cat {unit}")
 
 
 def test_a_cluster_with_the_same_names_leaves_the_units_alone(cluster):

@@ -171,9 +171,12 @@ std::string unit_path(const LocalServer& server) {
 
 Fallible<void> check_unit_is_own(const LocalServer& server) {
   const std::string text = read_text(unit_path(server)).value_or("");
-  const std::string directory = current_dir(server.host, server.role) + "/";
-  const auto follows = [&](char separator) { return text.contains(separator + directory); };
-  if (!text.contains("ExecStart=") || std::ranges::any_of(std::string_view("= \""), follows)) return {};
+  const std::string directory = role_dir(server.host, server.role);
+  // The working directory still shows the installation if an operator has put the command into a script.
+  const auto follows = [&](char separator) { return text.contains(separator + directory + "/"); };
+  if (!text.contains("ExecStart=") || text.contains("=" + directory + "\n") ||
+      std::ranges::any_of(std::string_view("= \""), follows))
+    return {};
   return failure(fmt::format("{} does not run the server in {}", unit_path(server), server.host.install_dir),
                  "if it belongs to another cluster, give this one another name; otherwise stop and delete that unit");
 }
