@@ -23,6 +23,7 @@
 #include "cmd/process/four_letter_client.h"
 #include "cmd/zookeeper/common/zk_script_env.h"
 #include "cmd/zookeeper/zk_run.h"
+#include "core/ports/net.h"
 #include "core/text/escape.h"
 #include "core/text/host_port.h"
 #include "core/text/text.h"
