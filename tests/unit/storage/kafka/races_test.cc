@@ -175,7 +175,8 @@ TEST_CASE("races: a log's syncs block neither its indexes nor a truncation that 
     ++syncs;
     CHECK(segment->offset_index().file().count() == 0);
     CHECK(segment->txn_index().entries().size() == 1);
-    CHECK(truncate(*f.log, f.log->log_end_offset()));
+    // On the thread of the sync, ThreadSanitizer would report the order of the locks.
+    std::thread([&] { CHECK(truncate(*f.log, f.log->log_end_offset())); }).join();
   };
   REQUIRE(f.log->flush());
   f.watched.before_sync = [] {};
@@ -195,7 +196,7 @@ TEST_CASE("races: a deletion that waits for a log's sync does not block its jobs
     while (
         !posix_fs().read_file(fmt::format("/proc/self/task/{}/stat", thread_id.load())).value_or("").contains(") S "))
       std::this_thread::yield();
-    f.log->fence(100, {});
+    std::thread([&] { f.log->fence(100, {}); }).join();
   });
   REQUIRE(f.log->flush());
   deletion.join();
