@@ -42,14 +42,22 @@ def test_only_the_silent_host_loses_its_session(cluster):
     cluster.load.history.allow_failover()
 
 
-def test_upgrade_and_rollback_between_two_builds(cluster, binary, other_build):
-    cluster.set("", "kz", str(other_build))
-    cluster.deploy("apply", "--yes")
-    assert cluster.binaries() == {sha256(other_build)}
-    cluster.load.verify()
-    cluster.deploy("rollback", "--yes")
-    cluster.set("", "kz", None)
-    assert cluster.binaries() == {sha256(binary)}
+def test_upgrade_and_rollback_between_two_builds(binary, other_build):
+    """Each build operates the cluster itself, so each must read what the other has left on the hosts."""
+    with ssh_hosts.SshHosts(binary, 3) as hosts:
+        cluster = deployed_cluster.Deployment(hosts)
+        other = cluster.operator.dir / "other/kz"
+        other.parent.mkdir()
+        shutil.copy(other_build, other)
+        cluster.operator.run(other, "deploy", "init", *HOSTS)
+        cluster.operator.run(other, "deploy", "apply")
+        with verified_load.DeploymentLoad(hosts) as load:
+            cluster.deploy("apply", "--yes")
+            assert cluster.binaries() == {sha256(binary)}
+            cluster.deploy("rollback", "--yes")
+            assert cluster.binaries() == {sha256(other_build)}
+            cluster.operator.run(other, "deploy", "restart", "--yes")
+            load.verify()
 
 
 def test_no_command_touches_a_neighbor_with_the_same_names_and_ids(cluster):
