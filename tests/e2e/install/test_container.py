@@ -1008,7 +1008,8 @@ def test_a_mounted_java_env_is_applied(box, path):
     provider = "-Dzookeeper.authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider"
     env = {"ZOO_PORT_NUMBER": port, "ZOO_ADMINSERVER_ENABLED": "false", "JVMFLAGS": provider}
     node.start("kz container run zookeeper", env, healthy=False)
-    node.wait_for("health", lambda: node.run("kz container health zookeeper").returncode == 0)
+    # Until the server has written its file, the health check tries the default port.
+    node.wait_for("health", lambda: node.health_files() and node.run("kz container health zookeeper").returncode == 0)
     result = kzlib.run(node.kz, "zk-cli", "-server", f"127.0.0.1:{port}", "create", "/intruder", check=1)
     assert "Created" not in result.stderr and "auth" in result.stderr.lower()
     node.stop()
