@@ -33,7 +33,8 @@ def api(cluster):
     for broker in api.get("/api/dev/status")["servers"]:
         if broker["state"] == "stopped":
             api.post("/api/dev/servers", {"server": broker["name"], "action": "start"})
-    if topics := [t["topic"] for t in api.get("topics")["items"]]:
+    # The console's list of topics is cached, and a quick test may have ended before it shows that test's topic.
+    if topics := cluster.tool("topics", "--list", "--exclude-internal", check=0).stdout.split():
         api.post("delete-topics", {"topics": topics})
     kzlib.wait_for(
         "an empty cluster",
