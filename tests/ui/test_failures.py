@@ -82,10 +82,12 @@ def wait_until_the_console_has_seen_the_outage(dev):
         describe = "topics", "--bootstrap-server", f"127.0.0.1:{port}", "describe", "orders"
         kzlib.wait_for("the new leader", lambda: "Leader: 2" in dev.tool(*describe).stdout)
     api = console.Api(console.dev_url(dev))
-    rule = api.post("/api/dev/faults", {"api": "metadata", "client_id": "kz-dev", "delay_ms": 1})["fault"]
-    # The console sends the second request after it has handled the response to the first.
-    api.get("/api/dev/wait-fault", id=rule["id"], hits=2, timeout_ms=kzlib.LONG_TIMEOUT_MS)
-    kzlib.run(dev.kz, "dev", "fault", "clear", "--data-dir", dev.data, check=0)
+    # A client of the console that connects for the first time also sends requests, and can end the first round.
+    for _ in range(2):
+        rule = api.post("/api/dev/faults", {"api": "metadata", "client_id": "kz-dev", "delay_ms": 1})["fault"]
+        # The console sends the second request after it has handled the response to the first.
+        api.get("/api/dev/wait-fault", id=rule["id"], hits=2, timeout_ms=kzlib.LONG_TIMEOUT_MS)
+        kzlib.run(dev.kz, "dev", "fault", "clear", "--data-dir", dev.data, check=0)
 
 
 def test_an_outage_is_shown_to_a_page_that_opens_later(kz, tmp_path, open_tab):
