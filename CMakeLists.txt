@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(kz VERSION 0.4.0 DESCRIPTION "ZooKeeper and Kafka servers and tools in one binary" LANGUAGES CXX)
+project(kz VERSION 0.5.0 DESCRIPTION "ZooKeeper and Kafka servers and tools in one binary" LANGUAGES CXX)
 
 option(KZ_UI "Embed the web console; needs Node.js and npm" ON)
 option(KZ_STATIC "Link a static executable that needs no library at run time" OFF)

@@ -1,4 +1,4 @@
-// The ZooKeeper version reported to clients and monitoring: "3.9.4-kz0.4.0, built on 2022-02-25 08:49 UTC".
+// The ZooKeeper version reported to clients and monitoring: "3.9.4-kz0.5.0, built on 2022-02-25 08:49 UTC".
 #pragma once
 
 namespace kz::server {
