@@ -134,12 +134,12 @@ def test_user_1000_can_write_to_a_directory_that_root_has_protected(engine, tmp_
 
 
 def test_zookeeper_does_not_ignore_a_mounted_java_env(engine, tmp_path):
-    (file := tmp_path / "java.env").write_text("SERVER_JVMFLAGS=-Djava.security.auth.login.config=/conf/absent.jaas\n")
+    (file := tmp_path / "java.env").write_text("SERVER_JVMFLAGS=-Dzookeeper.sessionRequireClientSASLAuth=true\n")
     engine.docker(
         "run", "--detach", "--name=server", "--network=none", f"--volume={file}:/conf/java.env", "kz-zookeeper"
     )
-    assert engine.docker("wait", "server").stdout != "0\n"
-    assert "/conf/absent.jaas" in engine.logs("server")
+    assert engine.docker("wait", "server").stdout == "1\n"
+    assert "kz does not apply /conf/java.env" in engine.logs("server")
 
 
 def test_commands_of_root_run_as_the_servers_user(engine):

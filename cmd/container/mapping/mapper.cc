@@ -95,11 +95,6 @@ void Mapper::dismiss(const std::string& name, std::string_view reason) {
   dismissed_[std::string(reason)].push_back(name);
 }
 
-void Mapper::set(const std::string& name, std::string_view value) {
-  all_[name] = value;
-  if (!value.empty()) unread_.insert(name);
-}
-
 void Mapper::substitute(std::string_view placeholder, std::string_view value) {
   for (const std::string& name : unread_) {
     std::string& text = all_.at(name);

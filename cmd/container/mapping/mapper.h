@@ -41,8 +41,6 @@ class Mapper {
   std::optional<bool> take_flag(Names names);
   // Takes a variable that has no effect. finish() lists the variables of each reason in one note.
   void dismiss(const std::string& name, std::string_view reason);
-  // Sets a variable that no step has taken yet.
-  void set(const std::string& name, std::string_view value);
   // Replaces the text in the values of all unread variables.
   void substitute(std::string_view placeholder, std::string_view value);
 

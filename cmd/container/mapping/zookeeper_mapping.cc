@@ -4,7 +4,6 @@
 #include <array>
 
 #include "cmd/container/mapping/data_directories.h"
-#include "core/text/escape.h"
 #include "core/text/host_port.h"
 #include "core/text/properties.h"
 #include "core/text/text.h"
@@ -278,28 +277,24 @@ void choose_health_address(ServerPlan& server, const std::string& id) {
   set_default(server.launch, kClientAddress, address, "derived from the client port");
 }
 
-// Sources the scripts that zkServer.sh sources in the original images, and takes over the JVM options that they set.
-// Source: bin/zkEnv.sh @ 3.8.0.
-void source_env_files(Mapper& mapper) {
-  std::set<std::string> directories{"/conf", "/bitnami/zookeeper/conf", "/opt/bitnami/zookeeper/conf",
-                                    "/opt/zookeeper-3.4.13/conf", "/zookeeper/conf"};
-  if (const std::string chosen = mapper.peek("ZOOCFGDIR"); !chosen.empty()) directories.insert(chosen);
-  std::string script;
-  for (const std::string& directory : directories) {
-    for (const std::string& path : {directory + "/zookeeper-env.sh", directory + "/java.env"}) {
-      if (!mapper.host.exists(path) || !mapper.read(path, "environment file")) continue;
-      script += fmt::format("ZOOCFGDIR={}; . {} >&2; ", shell_quote(directory), shell_quote(path));
-      mapper.plan.notes.push_back("Applying the -D options of " + path);
+// Whether a shell script may do more than tune the JVM and set the places of Java and the logs. Every word that is not
+// known to be harmless counts as more.
+bool sets_more_than_jvm_options(std::string_view script) {
+  constexpr const char* kHarmless =
+      "export \\ -X* -server -Dfile.encoding=* $JVMFLAGS ${JVMFLAGS} $SERVER_JVMFLAGS ${SERVER_JVMFLAGS} "
+      "ZK_*_HEAP=* JAVA_HOME=* ZOO_LOG*=*";
+  for (std::string line : split_list(script, "\n")) {
+    if (line.starts_with('#')) continue;
+    std::erase_if(line, [](char c) { return c == '"' || c == '\''; });
+    for (std::string word : split_list(line, " \t;")) {
+      if (word.contains("VMOptionsFile")) return true;
+      for (const std::string_view assignment : {"JVMFLAGS=", "SERVER_JVMFLAGS=", "CLIENT_JVMFLAGS="}) {
+        if (word.starts_with(assignment)) word.erase(0, assignment.size());
+      }
+      if (!word.empty() && !matches_any(word, kHarmless)) return true;
     }
   }
-  if (script.empty()) return;
-  script =
-      "unset JAVA_TOOL_OPTIONS; " + script + R"(printf '%s\0%s' "$JAVA_TOOL_OPTIONS $SERVER_JVMFLAGS" "$JVMFLAGS")";
-  const std::string output = mapper.host.output_of("bash -c " + shell_quote(script)).value_or("");
-  const size_t end = output.find('\0');
-  if (end == std::string::npos) return mapper.reject("java.env or zookeeper-env.sh ended its shell. Correct the file");
-  mapper.set("SERVER_JVMFLAGS", trim(std::string_view(output).substr(0, end)));
-  mapper.set("JVMFLAGS", output.substr(end + 1));
+  return false;
 }
 
 // `loaded` is the mounted zoo.cfg that applies, or "".
@@ -308,10 +303,25 @@ void reject_ignored_zookeeper_files(Mapper& mapper, const std::string& loaded) {
        {"/etc/confluent/docker/zookeeper.properties.template", "/opt/bitnami/scripts/zookeeper-env.sh"}) {
     reject_ignored_file(mapper, path, "Move your settings to ZOO_* variables, and remove the file");
   }
-  std::string chosen = mapper.peek("ZOOCFGDIR");
-  if (chosen.ends_with('/')) chosen.pop_back();
-  if (!chosen.empty() && chosen + "/zoo.cfg" != loaded)
-    reject_ignored_file(mapper, chosen + "/zoo.cfg", "Mount it as /conf/zoo.cfg instead");
+  std::set<std::string> directories{"/conf", "/bitnami/zookeeper/conf", "/opt/bitnami/zookeeper/conf",
+                                    "/opt/zookeeper-3.4.13/conf", "/zookeeper/conf"};
+  if (std::string chosen = mapper.peek("ZOOCFGDIR"); !chosen.empty()) {
+    if (chosen.ends_with('/')) chosen.pop_back();
+    if (chosen + "/zoo.cfg" != loaded)
+      reject_ignored_file(mapper, chosen + "/zoo.cfg", "Mount it as /conf/zoo.cfg instead");
+    directories.insert(chosen);
+  }
+  // zkServer.sh sources these. Source: bin/zkEnv.sh @ 3.8.0.
+  for (const std::string& directory : directories) {
+    for (const std::string& path : {directory + "/zookeeper-env.sh", directory + "/java.env"}) {
+      if (!mapper.host.exists(path)) continue;
+      if (const auto script = mapper.host.read(path); script && !sets_more_than_jvm_options(*script)) {
+        mapper.dismiss(path, "kz has no JVM");
+      } else {
+        reject_ignored_file(mapper, path, "Put its -D options in the variable SERVER_JVMFLAGS, and remove the file");
+      }
+    }
+  }
 }
 
 }  // namespace
@@ -338,7 +348,6 @@ std::vector<std::string> zookeeper_keys() {
 ServerPlan map_zookeeper(Mapper& mapper, bool beside_console) {
   ServerPlan server;
   Settings& config = server.config;
-  source_env_files(mapper);
   const auto flags =
       mapper.system_properties({"JAVA_TOOL_OPTIONS", "SERVER_JVMFLAGS", "JVMFLAGS", "KAFKA_OPTS", "EXTRA_ARGS"});
   for (const char* name : {"SERVER_JVMFLAGS", "JVMFLAGS"}) {

@@ -973,6 +973,8 @@ def test_a_rejected_variable_starts_nothing(box):
 @pytest.mark.parametrize(
     "role, path, remedy",
     [
+        ("zookeeper", "/conf/java.env", "SERVER_JVMFLAGS"),
+        ("all", "/opt/bitnami/zookeeper/conf/zookeeper-env.sh", "SERVER_JVMFLAGS"),
         ("zookeeper", "/custom/zoo.cfg", "/conf/zoo.cfg"),
         ("zookeeper", f"{CONFLUENT}/zookeeper.properties.template", "ZOO_*"),
         ("kafka", f"{CONFLUENT}/kafka.properties.template", "KAFKA_*"),
@@ -981,7 +983,7 @@ def test_a_rejected_variable_starts_nothing(box):
 )
 def test_a_file_that_only_the_original_image_applies_starts_nothing(box, role, path, remedy):
     node = box().without_network()
-    node.write(path, "dataDir=/data\n")
+    node.write(path, 'SERVER_JVMFLAGS="-Xmx1g -Dzookeeper.sessionRequireClientSASLAuth=true"\n')
     output = node.run(f"timeout 20 kz container run {role}", {"ZOOCFGDIR": "/custom"}, check=1).stdout
     assert f"kz does not apply {path}" in output and remedy in output
 
@@ -994,27 +996,38 @@ def test_zkserver_sh_applies_the_java_env_of_the_official_image(box):
     assert "/conf/absent.jaas" in result.stdout + result.stderr
 
 
-@pytest.mark.parametrize("path", ["/conf/java.env", "/opt/bitnami/zookeeper/conf/zookeeper-env.sh"])
-def test_a_mounted_java_env_is_applied(box, path):
+def test_a_java_env_that_only_tunes_the_jvm_is_accepted(box):
+    node = box()
+    node.write(
+        "/conf/java.env",
+        '#!/bin/sh\n# No -D here.\nexport JVMFLAGS="-server $JVMFLAGS \\\n -Xmx1g -Dfile.encoding=UTF-8"\n',
+    )
+    assert "(kz has no JVM): /conf/java.env" in node.run("kz container print zookeeper", check=0).stderr
+    for script in [
+        "JVMFLAGS=-Xmx1g; . /secrets/login.sh",
+        "export _JAVA_OPTIONS=-Dzookeeper.sessionRequireClientSASLAuth=true",
+        "SERVER_JVMFLAGS=$SECURE_JVMFLAGS",
+        "JVMFLAGS=-XX:VMOptionsFile=/secrets/options",
+        "ZOOCFG=secure.cfg",
+    ]:
+        node.write("/conf/java.env", script + "\n")
+        assert "kz does not apply /conf/java.env" in node.run("kz container print zookeeper", check=1).stderr, script
+
+
+def test_the_options_of_a_java_env_apply_in_the_variable_that_its_rejection_names(box):
     node, port = box(), kzlib.free_port()
     jaas = 'Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_app="secret"; };'
-    node.write(f"{os.path.dirname(path)}/jaas.conf", jaas)
-    node.write(
-        path,
-        'echo sourced\nexport JVMFLAGS="$JVMFLAGS -server -Xmx1g \\\n -Dfile.encoding=UTF-8"  # a comment\n'
-        'SERVER_JVMFLAGS="$SERVER_JVMFLAGS -Djava.security.auth.login.config=$ZOOCFGDIR/jaas.conf"\n'
-        'SERVER_JVMFLAGS+=" -Dzookeeper.sessionRequireClientSASLAuth=true"\n',
+    node.write("/conf/jaas.conf", jaas)
+    flags = (
+        "-Djava.security.auth.login.config=/conf/jaas.conf -Dzookeeper.sessionRequireClientSASLAuth=true "
+        "-Dzookeeper.authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider"
     )
-    provider = "-Dzookeeper.authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider"
-    env = {"ZOO_PORT_NUMBER": port, "ZOO_ADMINSERVER_ENABLED": "false", "JVMFLAGS": provider}
+    env = {"ZOO_PORT_NUMBER": port, "ZOO_ADMINSERVER_ENABLED": "false", "SERVER_JVMFLAGS": flags}
     node.start("kz container run zookeeper", env, healthy=False)
     # Until the server has written its file, the health check tries the default port.
     node.wait_for("health", lambda: node.health_files() and node.run("kz container health zookeeper").returncode == 0)
     result = kzlib.run(node.kz, "zk-cli", "-server", f"127.0.0.1:{port}", "create", "/intruder", check=1)
     assert "Created" not in result.stderr and "auth" in result.stderr.lower()
-    node.stop()
-    node.write(path, "exit\n")
-    assert "ended its shell" in node.run("kz container print zookeeper", check=1).stderr
 
 
 def test_cub_and_dub(kz, dev, tmp_path):
