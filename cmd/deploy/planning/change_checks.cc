@@ -217,36 +217,60 @@ bool have_same_client_addresses(const Release& first, const Release& second) {
       [&](const char* key) { return setting_or(a, key) == setting_or(b, key); });
 }
 
+// A ZooKeeper server that is installed on a reachable host, before and after a change.
+struct ZooKeeperChange {
+  const HostSpec* host = nullptr;
+  Release before;
+  std::optional<Release> after;  // empty if the server is removed
+};
+
+std::vector<ZooKeeperChange> zookeeper_changes(const ClusterSpec& spec, const ClusterFacts& facts,
+                                               const std::map<ServerName, Release>& targets,
+                                               const std::string& leaving) {
+  std::vector<ZooKeeperChange> changes;
+  for (const HostSpec* host : hosts_with(spec, Role::kZooKeeper)) {
+    const auto found = facts.hosts.find(host->name);
+    if (found == facts.hosts.end() || !found->second.zookeeper.current) continue;
+    const ServerFacts& server = found->second.zookeeper;
+    const auto target = targets.find({host->name, Role::kZooKeeper});
+    changes.push_back({host, server.started.value_or(*server.current), std::nullopt});
+    if (host->name != leaving) changes.back().after = target != targets.end() ? target->second : *server.current;
+  }
+  return changes;
+}
+
 }  // namespace
 
 void check_zookeeper_addresses(const ClusterSpec& spec, const ClusterFacts& facts,
                                const std::map<ServerName, Release>& targets, const std::string& leaving,
                                cmd::Findings& out) {
+  const std::vector<ZooKeeperChange> changes = zookeeper_changes(spec, facts, targets, leaving);
+  const bool all_addresses_stay = std::ranges::all_of(changes, [](const ZooKeeperChange& change) {
+    return change.after && have_same_client_addresses(change.before, *change.after);
+  });
+
   std::vector<std::string> stranded;
-  std::string unreachable;
   for (const HostSpec* broker_host : hosts_with(spec, Role::kBroker)) {
-    // The broker of an unreachable host may be running, with the addresses that the servers have now.
     const std::string& name = broker_host->name;
-    const ServerFacts* broker = facts.hosts.contains(name) ? &facts.hosts.at(name).broker : nullptr;
-    if (broker != nullptr ? !broker->running() : name == leaving) continue;
-    bool served_now = false, served_later = false;
-    for (const HostSpec* host : hosts_with(spec, Role::kZooKeeper)) {
-      const auto found = facts.hosts.find(host->name);
-      if (found == facts.hosts.end() || !found->second.zookeeper.current) continue;
-      const ServerFacts& server = found->second.zookeeper;
-      const Release now = server.started.value_or(*server.current);
-      const auto serves = [&](const Release& release) {
-        return broker != nullptr ? serves_broker(*host, found->second, release, *broker->started)
-                                 : have_same_client_addresses(release, now);
-      };
-      const auto target = targets.find({host->name, Role::kZooKeeper});
-      served_now |= serves(now);
-      served_later |= host->name != leaving && serves(target != targets.end() ? target->second : *server.current);
+    if (!facts.hosts.contains(name)) {
+      // Its broker may be running and may have missed earlier changes, so any address can be the last that it knows.
+      if (name == leaving || all_addresses_stay) continue;
+      out.push_back({cmd::Level::kProblem, "ZooKeeper",
+                     fmt::format("no client address can change while {} is unreachable, because its broker "
+                                 "may be running and know no other",
+                                 name),
+                     fmt::format("bring the host back, or undo the change and first run `kz deploy remove {}`", name)});
+      continue;
     }
-    if (!served_now || served_later) continue;
-    stranded.push_back(name);
-    if (broker == nullptr)
-      unreachable = fmt::format("bring {} back, or undo the change and remove that host. Then ", name);
+
+    const ServerFacts& broker = facts.hosts.at(name).broker;
+    if (!broker.running()) continue;
+    bool served_now = false, served_later = false;
+    for (const auto& [host, before, after] : changes) {
+      served_now |= serves_broker(*host, facts.hosts.at(host->name), before, *broker.started);
+      served_later |= after && serves_broker(*host, facts.hosts.at(host->name), *after, *broker.started);
+    }
+    if (served_now && !served_later) stranded.push_back(name);
   }
 
   if (stranded.empty()) return;
@@ -256,8 +280,8 @@ void check_zookeeper_addresses(const ClusterSpec& spec, const ClusterFacts& fact
            "no address that the running broker on {} knows would work again, so acknowledged records could be lost",
            fmt::join(stranded, " and on ")),
        leaving.empty()
-           ? unreachable + "run `kz deploy stop`, and then this command again. In an ensemble of several servers, you "
-                           "can instead change one at a time, with `kz deploy apply` after each"
+           ? "run `kz deploy stop`, and then this command again. In an ensemble of several servers, you "
+             "can instead change one at a time, with `kz deploy apply` after each"
            : fmt::format(
                  "with the new ZooKeeper server in cluster.toml, run `kz deploy apply --accept-outage`, and then "
                  "`kz deploy remove {} --accept-outage`",

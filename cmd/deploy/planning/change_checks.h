@@ -16,7 +16,8 @@ void check_target(const ClusterSpec& spec, const HostSpec& host, const ServerFac
                   cmd::Findings& out);
 
 // Reports the running brokers that can reach a ZooKeeper server now, but none after the change. Such a broker keeps
-// leading without a session, and loses those records later. `leaving` names a host whose ZooKeeper server is removed.
+// leading without a session, and loses those records later. While the host of a broker is unreachable, every change
+// of an address is a problem. `leaving` names a host whose ZooKeeper server is removed.
 void check_zookeeper_addresses(const ClusterSpec& spec, const ClusterFacts& facts,
                                const std::map<ServerName, Release>& targets, const std::string& leaving,
                                cmd::Findings& out);

@@ -505,12 +505,32 @@ TEST_CASE("the broker of an unreachable host keeps a ZooKeeper address that work
   REQUIRE(cluster.stop({.hosts = {"h1"}, .role = Role::kBroker}) == "");
   cluster.hosts["h2"].reachable = false;
   cluster.set(Role::kZooKeeper, "clientPortAddress", "10.2.0.1");
-  CHECK(cluster.apply().contains("no address that the running broker on h2 knows"));
+  CHECK(cluster.apply().contains("no client address can change while h2 is unreachable"));
   CHECK(cluster.events("restart") == "");
 
   cluster.hosts["h2"].reachable = true;
   REQUIRE(cluster.stop() == "");
   CHECK(cluster.apply() == "");
+}
+
+TEST_CASE("ZooKeeper's addresses do not change one at a time while the host of a broker is unreachable") {
+  Installed cluster(4, 3);
+  cluster.hosts["h4"].reachable = false;
+  const ClusterSpec unchanged = cluster.spec;
+  cluster.spec.hosts.at(0).zookeeper->settings["clientPortAddress"] = "10.2.0.1";
+  const ClusterSpec changed = cluster.spec;
+  CHECK(cluster.apply().contains("while h4 is unreachable"));
+  CHECK(cluster.events() == "");
+
+  SUBCASE("the host comes back") { cluster.hosts["h4"].reachable = true; }
+  SUBCASE("the host is removed") {
+    cluster.spec = unchanged;
+    cluster.server("h4", Role::kBroker).started.reset();
+    REQUIRE(cluster.remove("h4") == "");
+    cluster.spec.hosts.at(0) = changed.hosts.at(0);
+  }
+  CHECK(cluster.apply() == "");
+  CHECK(cluster.started_value("h1", Role::kZooKeeper, "clientPortAddress") == "10.2.0.1");
 }
 
 TEST_CASE("a new host is installed while a host is dead") {
