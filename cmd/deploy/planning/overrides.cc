@@ -99,8 +99,6 @@ void check_overrides(const ClusterSpec& spec, const ClusterFacts& facts, const H
       // Replication throttles come and go with reassignments, and no file can have them.
       if (key.contains(".throttled.")) continue;
 
-      // ZooKeeper keeps the settings of a broker id after its broker is gone.
-      const bool inherited = !server.current && !of_all;
       std::string hidden, exposed;
       bool changes = false;
       for (const auto& [file_key, file_value] : in_either_file) {
@@ -109,11 +107,15 @@ void check_overrides(const ClusterSpec& spec, const ClusterFacts& facts, const H
         changes |= !have_same_value(file_key, installed, wanted);
         if (!have_same_value(file_key, started, wanted)) exposed = assignment_text(file_key, started);
       }
-      if (hidden.empty() && !inherited) {
+      // ZooKeeper keeps the settings of a broker id after its broker is gone. A new broker gets none of them unnoticed.
+      const bool inherited = !server.current;
+      if (hidden.empty() && (of_all || !inherited)) {
         unlisted.insert(key);
         continue;
       }
 
+      // A password cannot be read back, so giving it to both places would not end the problem.
+      const bool is_comparable = !config::password_key(key);
       const bool blocks = (changes || inherited) && !have_same_value(key, dynamic, wanted);
       cmd::Finding finding{
           blocks ? cmd::Level::kProblem : cmd::Level::kWarning, of_all ? "cluster " + spec.name : where,
@@ -124,10 +126,11 @@ void check_overrides(const ClusterSpec& spec, const ClusterFacts& facts, const H
                       hidden.empty() ? "" : hidden + " in ",
                       blocks && changes ? ", so the change would have no effect" : ""),
           // The broker may find its earlier records, as after a restore, and those may depend on the setting.
-          fmt::format("{}delete it with `{}`", inherited && blocks ? "put its value into cluster.toml, or " : "",
+          fmt::format("{}delete it with `{}`",
+                      inherited && blocks && is_comparable ? "put its value into cluster.toml, or " : "",
                       deletion_command(spec, facts, host, scope, key))};
       // A running broker does not read its file again, and the value that it returns to may be a shorter retention.
-      if (!exposed.empty()) {
+      if (!exposed.empty() && is_comparable) {
         finding.remedy = fmt::format(
             "without it, the broker uses {} until it restarts. So give {} the same value in "
             "both places, run `kz deploy apply`, and only then {}",

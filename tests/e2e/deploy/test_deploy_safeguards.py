@@ -262,6 +262,18 @@ def test_a_reinstalled_broker_does_not_inherit_a_dynamic_setting(secure):
     assert "dynamic setting" not in output(secure.deploy("apply", "--yes")) + output(secure.deploy("plan"))
 
 
+def test_a_new_broker_does_not_inherit_a_dynamic_setting_of_all_brokers(kz, tmp_path):
+    with contextlib.closing(PseudoCluster(kz, tmp_path, 1)) as cluster:
+        cluster.set("kafka", "log.retention.ms", -1)
+        cluster.deploy("apply")
+        cluster.tool("configs", "--alter", "--broker-defaults", "--add-config", "log.retention.ms=3600000")
+        cluster.deploy("destroy", "--yes")
+        rejected = output(cluster.deploy("apply", "--yes", check=1))
+        assert "log.retention.ms=3600000 of all brokers" in rejected and "put its value into cluster.toml" in rejected
+        cluster.set("kafka", "log.retention.ms", 3600000)
+        cluster.deploy("apply", "--yes")
+
+
 def test_the_directories_of_a_stopped_cluster_are_a_complete_backup(secure):
     """The procedure in docs/backup-restore.md."""
     client = ("--command-config", shutil.copy(secure.dir / "client.properties", secure.dir / "restored.properties"))

@@ -715,6 +715,17 @@ TEST_CASE("a new broker does not start with the dynamic settings of an earlier o
   CHECK(cluster.apply() == "");
 }
 
+TEST_CASE("the only remedy for an inherited password is to delete it") {
+  Installed cluster;
+  cluster.grow(4, 3);
+  Settings& overrides = cluster.hosts["h4"].servers.at(Role::kBroker).overrides;
+  overrides["listener.name.ssl.ssl.key.password"] = "";
+  CHECK(cluster.apply().contains("ssl.key.password of an earlier broker"));
+  CHECK(cluster.printed_findings.back().remedy.starts_with("delete it with"));
+  overrides.clear();
+  CHECK(cluster.apply() == "");
+}
+
 TEST_CASE("status reports drift, an unfinished run and a host that is down") {
   Installed cluster;
   cluster.set(Role::kBroker, kStaticKey, "1");
