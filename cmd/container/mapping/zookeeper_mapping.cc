@@ -280,18 +280,18 @@ void choose_health_address(ServerPlan& server, const std::string& id) {
 // Whether a shell script may do more than tune the JVM and set the places of Java and the logs. Every word that is not
 // known to be harmless counts as more.
 bool sets_more_than_jvm_options(std::string_view script) {
-  constexpr const char* kHarmless =
-      "export \\ -X* -server -Dfile.encoding=* $JVMFLAGS ${JVMFLAGS} $SERVER_JVMFLAGS ${SERVER_JVMFLAGS} "
-      "ZK_*_HEAP=* JAVA_HOME=* ZOO_LOG*=*";
+  constexpr const char* kHarmless = "export -X* -server -Dfile.encoding=* ZK_*_HEAP=* JAVA_HOME=* ZOO_LOG*=*";
+  constexpr const char* kEarlierFlags = "$JVMFLAGS ${JVMFLAGS} $SERVER_JVMFLAGS ${SERVER_JVMFLAGS}";
   for (std::string line : split_list(script, "\n")) {
     if (line.starts_with('#')) continue;
-    std::erase_if(line, [](char c) { return c == '"' || c == '\''; });
+    std::erase_if(line, [](char c) { return c == '"' || c == '\'' || c == '\\'; });
     for (std::string word : split_list(line, " \t;")) {
-      if (word.contains("VMOptionsFile")) return true;
       for (const std::string_view assignment : {"JVMFLAGS=", "SERVER_JVMFLAGS=", "CLIENT_JVMFLAGS="}) {
         if (word.starts_with(assignment)) word.erase(0, assignment.size());
       }
-      if (!word.empty() && !matches_any(word, kHarmless)) return true;
+      if (word.empty() || matches_any(word, kEarlierFlags)) continue;
+      // An expansion or a file of options can add any option.
+      if (!matches_any(word, kHarmless) || matches_any(word, "*[$`]* *VMOptionsFile*")) return true;
     }
   }
   return false;
@@ -303,6 +303,10 @@ void reject_ignored_zookeeper_files(Mapper& mapper, const std::string& loaded) {
        {"/etc/confluent/docker/zookeeper.properties.template", "/opt/bitnami/scripts/zookeeper-env.sh"}) {
     reject_ignored_file(mapper, path, "Move your settings to ZOO_* variables, and remove the file");
   }
+  if (const std::string name = mapper.peek("ZOOCFG"); !name.empty() && name != "zoo.cfg") {
+    mapper.reject("ZOOCFG={}: kz does not apply this file. Mount it as /conf/zoo.cfg, and remove the variable", name);
+  }
+
   std::set<std::string> directories{"/conf", "/bitnami/zookeeper/conf", "/opt/bitnami/zookeeper/conf",
                                     "/opt/zookeeper-3.4.13/conf", "/zookeeper/conf"};
   if (std::string chosen = mapper.peek("ZOOCFGDIR"); !chosen.empty()) {

@@ -988,6 +988,16 @@ def test_a_file_that_only_the_original_image_applies_starts_nothing(box, role, p
     assert f"kz does not apply {path}" in output and remedy in output
 
 
+def test_a_configuration_that_zoocfg_names_is_not_ignored(box):
+    node, config = box(), "dataDir=/data\nclientPort=2181\nsessionRequireClientSASLAuth=true\n"
+    node.write("/conf/secure.cfg", config)
+    assert "/conf/zoo.cfg" in node.run("kz container print zookeeper", {"ZOOCFG": "secure.cfg"}, check=1).stderr
+
+    node.write("/conf/zoo.cfg", config)
+    for env in [{}, {"ZOOCFG": "zoo.cfg"}]:
+        assert "sessionRequireClientSASLAuth=true" in node.run("kz container print zookeeper", env, check=0).stdout
+
+
 def test_zkserver_sh_applies_the_java_env_of_the_official_image(box):
     node = box().without_network()
     node.write("/conf/zoo.cfg", "dataDir=/data\nclientPort=2181\nadmin.enableServer=false\n")
@@ -1008,6 +1018,7 @@ def test_a_java_env_that_only_tunes_the_jvm_is_accepted(box):
         "export _JAVA_OPTIONS=-Dzookeeper.sessionRequireClientSASLAuth=true",
         "SERVER_JVMFLAGS=$SECURE_JVMFLAGS",
         "JVMFLAGS=-XX:VMOptionsFile=/secrets/options",
+        'SERVER_JVMFLAGS="-Xmx1g${AUTH}"',
         "ZOOCFG=secure.cfg",
     ]:
         node.write("/conf/java.env", script + "\n")
