@@ -117,14 +117,15 @@ void check_overrides(const ClusterSpec& spec, const ClusterFacts& facts, const H
       // A password cannot be read back, so giving it to both places would not end the problem.
       const bool is_comparable = !config::password_key(key);
       const bool blocks = (changes || inherited) && !have_same_value(key, dynamic, wanted);
-      cmd::Finding finding{
-          blocks ? cmd::Level::kProblem : cmd::Level::kWarning, of_all ? "cluster " + spec.name : where,
-          fmt::format("the dynamic setting {} of {} overrides {}cluster.toml{}", assignment_text(key, dynamic),
+      const std::string what =
+          fmt::format("the dynamic setting {} of {} overrides {}cluster.toml", assignment_text(key, dynamic),
                       of_all      ? "all brokers"
                       : inherited ? "an earlier broker with this id"
                                   : "this broker",
-                      hidden.empty() ? "" : hidden + " in ",
-                      blocks && changes ? ", so the change would have no effect" : ""),
+                      hidden.empty() ? "" : hidden + " in ");
+      cmd::Finding finding{
+          blocks ? cmd::Level::kProblem : cmd::Level::kWarning, of_all ? "cluster " + spec.name : where,
+          what + (blocks && changes ? ", so the change would have no effect" : ""),
           // The broker may find its earlier records, as after a restore, and those may depend on the setting.
           fmt::format("{}delete it with `{}`",
                       inherited && blocks && is_comparable ? "put its value into cluster.toml, or " : "",
@@ -136,10 +137,16 @@ void check_overrides(const ClusterSpec& spec, const ClusterFacts& facts, const H
             "both places, run `kz deploy apply`, and only then {}",
             exposed, key, finding.remedy);
       }
-      const auto is_same = [&](const cmd::Finding& other) {
-        return other.what == finding.what && other.remedy == finding.remedy && other.level == finding.level;
-      };
-      if (std::ranges::none_of(out, is_same)) out.push_back(std::move(finding));
+
+      // A setting of all brokers is reported once. The longest remedy has every precaution that a broker needs.
+      const auto earlier = std::ranges::find_if(
+          out, [&](const cmd::Finding& other) { return other.where == finding.where && other.what.starts_with(what); });
+      if (earlier == out.end()) {
+        out.push_back(std::move(finding));
+        continue;
+      }
+      if (blocks) earlier->level = cmd::Level::kProblem;
+      if (finding.remedy.size() > earlier->remedy.size()) earlier->remedy = finding.remedy;
     }
   }
 

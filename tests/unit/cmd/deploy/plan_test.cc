@@ -212,6 +212,19 @@ TEST_CASE("a setting that 0.4.0 has changed live is deleted only after a restart
   CHECK_CONTAINS_TEXT(finding_lines(cluster.plan().findings), "cluster.toml; delete it with `kz configs");
 }
 
+TEST_CASE("a dynamic setting of all brokers is named once, with the remedy that is safe for each") {
+  for (const char* stopped : {"a", "c"}) {
+    ModelCluster cluster(with_kafka("log.retention.ms = 5"));
+    cluster.edit(with_kafka("log.retention.ms = 6"));
+    cluster.server({stopped, Role::kBroker}).started.reset();
+    for (const char* host : {"a", "b", "c"}) cluster.broker(host).cluster_overrides["log.retention.ms"] = "7";
+
+    const cmd::Findings findings = cluster.plan().findings;
+    REQUIRE(findings.size() == 1);
+    CHECK(findings[0].remedy.starts_with("without it, the broker uses log.retention.ms=5 until it restarts"));
+  }
+}
+
 TEST_CASE("the plan names the dynamic settings that the file does not have") {
   ModelCluster cluster(three_hosts());
   cluster.broker("a").broker_overrides = {{"message.max.bytes", "7"}};
