@@ -245,21 +245,25 @@ void check_zookeeper_addresses(const ClusterSpec& spec, const ClusterFacts& fact
                                const std::map<ServerName, Release>& targets, const std::string& leaving,
                                cmd::Findings& out) {
   const std::vector<ZooKeeperChange> changes = zookeeper_changes(spec, facts, targets, leaving);
-  const bool all_addresses_stay = std::ranges::all_of(changes, [](const ZooKeeperChange& change) {
-    return change.after && have_same_client_addresses(change.before, *change.after);
-  });
+  std::vector<std::string> moving;
+  for (const auto& [host, before, after] : changes) {
+    if (!after || !have_same_client_addresses(before, *after)) moving.push_back(host->name);
+  }
 
   std::vector<std::string> stranded;
   for (const HostSpec* broker_host : hosts_with(spec, Role::kBroker)) {
     const std::string& name = broker_host->name;
     if (!facts.hosts.contains(name)) {
       // Its broker may be running and may have missed earlier changes, so any address can be the last that it knows.
-      if (name == leaving || all_addresses_stay) continue;
-      out.push_back({cmd::Level::kProblem, "ZooKeeper",
-                     fmt::format("no client address can change while {} is unreachable, because its broker "
-                                 "may be running and know no other",
-                                 name),
-                     fmt::format("bring the host back, or undo the change and first run `kz deploy remove {}`", name)});
+      if (name == leaving || moving.empty()) continue;
+      out.push_back(
+          {cmd::Level::kProblem, "ZooKeeper",
+           fmt::format("no client address can change while {} is unreachable, because its broker "
+                       "may be running and know no other",
+                       name),
+           fmt::format("bring the host back. If it is lost, give ZooKeeper on {} its installed address and port "
+                       "in cluster.toml, run `kz deploy remove {}`, and make the change after that",
+                       fmt::join(moving, " and on "), name)});
       continue;
     }
 
