@@ -141,6 +141,10 @@ def test_ensemble_grows_from_three_to_five(cluster):
     assert all("kafka5:2181" in value for value in cluster.setting("zookeeper.connect", (1, 2, 3, 4)))
 
 
+def edit_unit(cluster, host):
+    cluster.hosts[host].sh(f"echo '# edited' >> /etc/systemd/system/kz-kafka-{host}-broker.service")
+
+
 def test_every_verb_respects_an_edited_unit(cluster):
     host, unit = cluster.hosts["kafka4"], "/etc/systemd/system/kz-kafka-kafka4-broker.service"
     host.sh(f"""sed -n 's/^ExecStart=/exec /p' {unit} > /opt/start.sh; chmod 644 /opt/start.sh
@@ -161,6 +165,9 @@ def test_a_cluster_with_the_same_names_leaves_the_units_alone(cluster):
         $kz deploy apply --yes
         sed -i '/^.hosts.kafka4./a service = "systemd"' cluster.toml
         if $kz deploy apply --yes --accept-outage > out; then exit 1; fi; grep 'give this one another name' out
+        $kz deploy destroy --data --yes
+        sed -i 's/^name = .*/name = "trial"/; /^cluster-id/d' cluster.toml
+        $kz deploy apply --yes; systemctl is-active kz-trial-kafka4-broker
         $kz deploy destroy --data --yes""")
     assert not cluster.restarted_since(pids)
 
@@ -188,7 +195,9 @@ def test_remove_of_a_dead_host(cluster):
 
 
 def test_remove_drains_a_host_and_keeps_its_data(cluster):
-    cluster.deploy("remove", "kafka4", "--yes")
+    edit_unit(cluster, "kafka4")
+    assert "--overwrite-edits" in cluster.deploy("remove", "kafka4", "--yes", check=1).output
+    cluster.deploy("remove", "kafka4", "--yes", "--overwrite-edits")
     assert cluster.replica_brokers() == {1, 2, 3}
     assert cluster.pids().keys() == SERVERS
     assert sorted(cluster.zookeeper_modes().values()) == ["follower", "follower", "leader"]
@@ -243,7 +252,9 @@ def test_destroy_keeps_the_data_unless_it_is_asked_for(deployed):
     cluster.deploy("apply")
     cluster.load.verify_records()
 
-    cluster.deploy("destroy", "--data", "--yes")
+    edit_unit(cluster, "kafka1")
+    assert "--overwrite-edits" in cluster.deploy("destroy", "--data", "--yes", check=1).output
+    cluster.deploy("destroy", "--data", "--yes", "--overwrite-edits")
     for name in HOSTS:
         assert not cluster.hosts[name].sh("find /var/lib -path '/var/lib/kafka/*' -o -path '/var/lib/zookeeper/*'")
         assert not cluster.hosts[name].exists(INSTALL_DIR)

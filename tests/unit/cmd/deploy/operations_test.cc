@@ -207,6 +207,8 @@ TEST_CASE("a cluster without brokers keeps its quorum and its data") {
   cluster.server("h3", Role::kZooKeeper).started.reset();
   CHECK(cluster.stop({.hosts = {"h2"}}).contains("would lose its quorum"));
   CHECK(cluster.events() == "");
+  REQUIRE(cluster.start() == "");
+  CHECK(cluster.stop({.hosts = {"h2"}}) == "");
   CHECK(cluster.stop() == "");
 
   cluster.has_disks = cluster.hosts["h1"].disks.at(Role::kZooKeeper).has_data = true;
@@ -520,6 +522,7 @@ TEST_CASE("ZooKeeper's addresses do not change one at a time while the host of a
   cluster.spec.hosts.at(0).zookeeper->settings["clientPortAddress"] = "10.2.0.1";
   const ClusterSpec changed = cluster.spec;
   CHECK(cluster.apply().contains("while h4 is unreachable"));
+  CHECK(cluster.printed_findings.back().remedy.contains("give ZooKeeper on h1 its installed address"));
   CHECK(cluster.events() == "");
 
   SUBCASE("the host comes back") { cluster.hosts["h4"].reachable = true; }
@@ -527,7 +530,8 @@ TEST_CASE("ZooKeeper's addresses do not change one at a time while the host of a
     cluster.spec = unchanged;
     cluster.server("h4", Role::kBroker).started.reset();
     REQUIRE(cluster.remove("h4") == "");
-    cluster.spec.hosts.at(0) = changed.hosts.at(0);
+    cluster.spec = changed;
+    cluster.spec.hosts.pop_back();
   }
   CHECK(cluster.apply() == "");
   CHECK(cluster.started_value("h1", Role::kZooKeeper, "clientPortAddress") == "10.2.0.1");
@@ -577,6 +581,7 @@ TEST_CASE("remove rejects a file with another change, until that is applied or u
   std::string expected;
   bool applies = true;
   SUBCASE("a setting") { cluster.set(Role::kBroker, kStaticKey, "1"), expected = kStaticKey; }
+  SUBCASE("a setting, undone") { cluster.set(Role::kBroker, kStaticKey, "1"), expected = "undo it", applies = false; }
   SUBCASE("a new host") { cluster.grow(5, 5), expected = "also has a change"; }
   SUBCASE("another broker id") {
     cluster.spec.hosts[3].broker->id = 9, expected = "set broker-id = 4", applies = false;
@@ -649,7 +654,11 @@ TEST_CASE("remove does not leave ZooKeeper to a stopped server") {
   CHECK(cluster.remove("h3").contains("the running servers are no quorum without h3"));
   CHECK(cluster.events() == "");
 
-  REQUIRE(cluster.start({.hosts = {"h2"}, .role = Role::kZooKeeper}) == "");
+  SUBCASE("it is started") { REQUIRE(cluster.start({.hosts = {"h2"}, .role = Role::kZooKeeper}) == ""); }
+  SUBCASE("it is removed") {
+    REQUIRE(cluster.remove("h2") == "");
+    cluster.spec.hosts.erase(cluster.spec.hosts.begin() + 1);
+  }
   CHECK(cluster.remove("h3") == "");
 }
 
