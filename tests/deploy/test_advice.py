@@ -143,3 +143,24 @@ def test_inherited_dynamic_settings_are_deleted_with_the_printed_commands(kz, tm
             cluster.deploy(*shlex.split(command))
         assert "dynamic setting" not in cluster.deploy("apply", "--yes").stdout
         assert "log.retention.ms=-1" in cluster.tool("configs", "--describe", "--all", "--broker", 1)
+
+
+def test_a_stopped_broker_does_not_shorten_the_advice_for_a_dynamic_setting_of_all_brokers(kz, tmp_path):
+    """Deleting the setting at once would expose the short retention with which the running broker has started."""
+    with running(kz, tmp_path, 2) as cluster:
+        cluster.set("kafka", "log.retention.ms", 5000)
+        cluster.deploy("apply", "--yes", "--accept-outage")
+        cluster.tool("configs", "--alter", "--broker-defaults", "--add-config", "log.retention.ms=-1")
+        cluster.deploy("stop", "--host", "node2", "--yes", "--accept-outage")
+        cluster.set("kafka", "log.retention.ms", 604800000)
+
+        for command in ["plan"], ["status"], ["apply", "--yes"]:
+            [remedy] = [line for line in cluster.deploy(*command, check=1).stdout.splitlines() if "delete it" in line]
+            assert "the same value in both places" in remedy
+
+        cluster.set("kafka", "log.retention.ms", -1)
+        cluster.deploy("apply", "--yes", "--accept-outage")
+        [command] = re.findall(r"delete it with `kz (.*)`", cluster.deploy("plan").stdout)
+        kzlib.run(kz, *shlex.split(command), check=0)
+        kzlib.wait_for("the deletion", lambda: "dynamic setting" not in cluster.deploy("plan").stdout)
+        assert "log.retention.ms=-1" in cluster.tool("configs", "--describe", "--all", "--broker", 1)

@@ -75,8 +75,8 @@ int64_t count_changes(const Plan& plan, ChangeKind kind) {
 }
 
 // A failed read is only a warning, because ZooKeeper may require a login that only the brokers have.
-cmd::Findings stored_override_findings(const Deployment& deployment, const ClusterFacts& facts, const Plan& plan) {
-  cmd::Findings findings;
+void check_stored_overrides(const Deployment& deployment, const ClusterFacts& facts, const Plan& plan,
+                            cmd::Findings& out) {
   for (const ServerChange& change : plan.changes) {
     if (change.server.role != Role::kBroker || !needs_staging(change)) continue;
     const HostSpec& host = deployment.host(change.server.host);
@@ -85,21 +85,19 @@ cmd::Findings stored_override_findings(const Deployment& deployment, const Clust
 
     const Fallible<BrokerState> stored = deployment.call_kafka(ReadStoredOverrides{host.broker->id});
     if (!stored) {
-      findings.push_back({cmd::Level::kWarning, server_label(host.name, Role::kBroker),
-                          "could not check the dynamic settings of its id: " + stored.error().what(),
-                          stored.error().remedy});
+      out.push_back({cmd::Level::kWarning, server_label(host.name, Role::kBroker),
+                     "could not check the dynamic settings of its id: " + stored.error().what(),
+                     stored.error().remedy});
       break;
     }
-    check_overrides(deployment.spec(), facts, host, change.target, *stored, findings);
+    check_overrides(deployment.spec(), facts, host, change.target, *stored, out);
   }
-  return findings;
 }
 
 }  // namespace
 
 void add_stored_overrides(const Deployment& deployment, const ClusterFacts& facts, Plan& plan) {
-  if (!zookeeper_leader(facts.zookeeper)) return;
-  std::ranges::move(stored_override_findings(deployment, facts, plan), std::back_inserter(plan.findings));
+  if (zookeeper_leader(facts.zookeeper)) check_stored_overrides(deployment, facts, plan, plan.findings);
 }
 
 Fallible<void> check_outages(Deployment& deployment, const ClusterFacts& facts, const Plan& plan,
@@ -196,7 +194,9 @@ Fallible<void> run_plan(Deployment& deployment, const ClusterFacts& facts, const
     if (role == Role::kZooKeeper) {
       // The plan has these warnings already if ZooKeeper was serving when it was made.
       const auto reject = zookeeper_leader(facts.zookeeper) ? reject_only_problems : reject_problems;
-      KZ_RETURN_IF_ERROR(reject(deployment.frontend(), stored_override_findings(deployment, facts, plan)));
+      cmd::Findings findings;
+      check_stored_overrides(deployment, facts, plan, findings);
+      KZ_RETURN_IF_ERROR(reject(deployment.frontend(), findings));
     }
     if (options.after_role) KZ_RETURN_IF_ERROR(options.after_role(role));
   }

@@ -11,7 +11,8 @@ const BrokerState* registered_broker(const ClusterFacts& facts, int32_t id);
 
 // Reports each dynamic setting in `state` that overrides a key of the target, with the command that deletes it. It is a
 // problem if it differs from the target, and either the target changes that key or the broker is new. One note lists
-// the other dynamic settings. The host must have facts.
+// the other dynamic settings. The host must have facts. Pass the same `out` for all brokers, so that a setting of all
+// of them gets one remedy that is safe for each.
 void check_overrides(const ClusterSpec& spec, const ClusterFacts& facts, const HostSpec& host, const Release& target,
                      const BrokerState& state, cmd::Findings& out);
 
