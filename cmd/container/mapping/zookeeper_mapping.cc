@@ -290,8 +290,8 @@ bool sets_more_than_jvm_options(std::string_view script) {
         if (word.starts_with(assignment)) word.erase(0, assignment.size());
       }
       if (word.empty() || matches_any(word, kEarlierFlags)) continue;
-      // An expansion or a file of options can add any option.
-      if (!matches_any(word, kHarmless) || matches_any(word, "*[$`]* *VMOptionsFile*")) return true;
+      // An expansion, a second command or a file of options can add any option.
+      if (!matches_any(word, kHarmless) || matches_any(word, "*[$`&|<>(]* *VMOptionsFile*")) return true;
     }
   }
   return false;

@@ -1019,6 +1019,7 @@ def test_a_java_env_that_only_tunes_the_jvm_is_accepted(box):
         "SERVER_JVMFLAGS=$SECURE_JVMFLAGS",
         "JVMFLAGS=-XX:VMOptionsFile=/secrets/options",
         'SERVER_JVMFLAGS="-Xmx1g${AUTH}"',
+        "JVMFLAGS=-Xmx1g&&SERVER_JVMFLAGS=-Dzookeeper.sessionRequireClientSASLAuth=true",
         "ZOOCFG=secure.cfg",
     ]:
         node.write("/conf/java.env", script + "\n")
