@@ -34,6 +34,12 @@ RACES = {
     "test_sasl.TestLegacySASLDigestAuthentication.test_invalid_sasl_auth": "KazooTimeoutError: Connection time-out",
     "test_sasl.TestSASLDigestAuthentication.test_invalid_sasl_auth": "KazooTimeoutError: Connection time-out",
 }
+# kazoo's test_lock waits for a moment at which no thread has the lock. It misses that moment if the next thread gets
+# the lock first. Its teardown then joins that thread forever, and the suite never ends.
+CONFTEST = """
+def pytest_collection_modifyitems(items):
+    items[:] = [item for item in items if item.name != "test_lock"]
+"""
 
 
 def fake_java(directory, kz):
@@ -60,6 +66,7 @@ class Suite:
 
     def __init__(self, directory, env):
         self.dir, self.env = directory, env
+        (directory / "conftest.py").write_text(CONFTEST)
         self.process = self.start("report", "--pyargs", "kazoo.tests")
 
     def start(self, name, *which):
