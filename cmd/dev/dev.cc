@@ -605,7 +605,6 @@ int run_dev(const Invocation& invocation, const Parsed& parsed) {
   frontends.reset();
   leader_changes.reset();
   cluster->reset();
-  if (temporary) stop_logging();  // a queued line could create the log file again
   temporary.reset();
   for (const auto& respond : stoppers) respond("kz dev has stopped\n");
   return failed ? 1 : 0;

@@ -8,6 +8,7 @@
 #include <thread>
 
 #include "cmd/process/daemon.h"
+#include "cmd/process/logging.h"
 #include "storage/fs.h"
 
 namespace kz::dev {
@@ -45,6 +46,7 @@ Fallible<std::string> EphemeralDirectory::create() {
 
 EphemeralDirectory::~EphemeralDirectory() {
   if (path_.empty()) return;
+  cmd::stop_logging();  // a queued line would create the log file again
   if (const auto removed = with_context(storage::posix_fs().remove_tree(path_), "cannot delete " + path_); !removed)
     fmt::print(stderr, "kz dev: {}\n", removed.error());
 }

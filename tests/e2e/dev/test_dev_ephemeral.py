@@ -23,8 +23,8 @@ def temporary(tmp_path, monkeypatch):
 
 
 @contextlib.contextmanager
-def ephemeral(kz, *options, stdin=subprocess.PIPE, cwd=None):
-    argv = [kz, "dev", "--ephemeral", *options]
+def ephemeral(kz, *options, stdin=subprocess.PIPE, cwd=None, wrapper=()):
+    argv = [*wrapper, kz, "dev", "--ephemeral", *options]
     with subprocess.Popen(argv, stdin=stdin, stdout=subprocess.PIPE, stderr=subprocess.PIPE, cwd=cwd) as process:
         try:
             yield process
@@ -82,6 +82,16 @@ def test_a_failed_start_prints_only_the_reason(kz, temporary, options, stdin, me
         assert process.wait(kzlib.LIMIT) == 1
         assert process.stdout.read() == b""
         assert message in process.stderr.read().decode()
+    assert list(temporary.iterdir()) == []
+
+
+def test_a_failed_start_leaves_no_late_log_line(kz, temporary):
+    """strace delays each write, so that the log is behind when the servers have stopped."""
+    kzlib.require("strace")
+    slow = ["strace", "-f", "-o/dev/null", "-einject=write:delay_enter=30ms", "-einject=/unlink|rmdir:delay_exit=30ms"]
+    with ephemeral(kz, "--topic", "t:1:2", wrapper=slow) as process:
+        process.wait(kzlib.LIMIT)
+        assert b"cannot create the topic t" in process.stderr.read()
     assert list(temporary.iterdir()) == []
 
 
