@@ -88,6 +88,7 @@ def test_a_script_leaves_the_same_process_as_a_link(kz, homes, dev):
             proc = pathlib.Path(f"/proc/{tool.pid}")
             names = {entry.split("=")[0] for entry in (proc / "environ").read_text().split("\0")}
             signals = [line for line in (proc / "status").read_text().splitlines() if line.startswith("SigIgn")]
+            names = set(filter(str.isidentifier, names))  # dash drops the others, such as Bash's exported functions
             names -= {"PWD", "OLDPWD", "SHLVL", "_"}  # any shell maintains these
             names -= {"KAFKA_HEAP_OPTS", "KAFKA_OPTS"}  # the scripts have these lines for guides to change
             return (proc / "cmdline").read_text(), (proc / "comm").read_text(), names, signals, tool.stop()
