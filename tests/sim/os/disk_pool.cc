@@ -4,6 +4,7 @@
 #include "storage/disk_pool.h"
 
 #include <map>
+#include <utility>
 
 #include "tests/sim/os/process.h"
 
@@ -78,6 +79,9 @@ KZ_NO_LOCK_ANALYSIS void DiskPool::drain() {
   const bool runs = pools().at(this).process->alive() || name_ == "kafka-log-write" || name_ == "kafka-log-job" ||
                     name_ == "kafka-log-sync";
   pools().at(this).process->disk_hangs_until = {};  // the caller blocks, and the simulator has only one thread
+
+  // A real pool runs its jobs on its own threads, so none of their writes is left for the end of the caller's event.
+  const bool was_in_event = std::exchange(sim::in_reactor_event, false);
   while (!queue_.empty()) {
     pools().at(this).throttled_until = {};
     if (runs) {
@@ -86,6 +90,7 @@ KZ_NO_LOCK_ANALYSIS void DiskPool::drain() {
       queue_.pop_front();
     }
   }
+  sim::in_reactor_event = was_in_event;
 }
 
 KZ_NO_LOCK_ANALYSIS size_t DiskPool::queued() const { return queue_.size(); }

@@ -61,4 +61,7 @@ class Process : public std::enable_shared_from_this<Process> {
   std::map<int, std::shared_ptr<Socket>> sockets_;
 };
 
+// Whether the real system would run the current code on a reactor's thread, and so could defer a write.
+inline bool in_reactor_event = false;
+
 }  // namespace kz::sim

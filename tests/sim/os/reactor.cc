@@ -20,17 +20,16 @@ MutableBytes scratch(int which) {
 
 Duration wake_up() { return std::chrono::microseconds{sim::World::current()->rng.between(0, 60)}; }
 
-bool in_event = false;
 std::vector<Executor::Work> deferred_work;
 
 void run_deferred_work() {
-  in_event = false;
+  sim::in_reactor_event = false;
   for (auto& work : std::exchange(deferred_work, {})) work();
 }
 
 template <class F>
 void run_event(F& event) {
-  in_event = true;
+  sim::in_reactor_event = true;
   event();
   run_deferred_work();
 }
@@ -86,7 +85,7 @@ TimerId Reactor::at(TimePoint when, Work work) {
 
 // A stall sends the following writes of the log directory to a disk thread, which delays them.
 bool Reactor::defer_blocking(Work work, Work on_stall) {
-  if (!in_event) return false;
+  if (!sim::in_reactor_event) return false;
   if (sim::World::current()->rng.chance(0.001)) on_stall();
   deferred_work.push_back(std::move(work));
   return true;
