@@ -682,7 +682,10 @@ def test_root_follows_no_link_that_the_server_left(box):
     (node.root / "data/zookeeper_server.pid").symlink_to("/secret")
     node.run("zkServer.sh start /zoo.cfg", env, user=0)
     assert (node.root / "secret").read_text() == "password=hunter2\n"
-    assert node.run("kz container health", env, check=1).stdout.startswith("zookeeper: not ready")
+
+    # The check falls back to the default port, where a ZooKeeper of this machine could respond.
+    health = kzlib.run("unshare", "--net", *node.argv("kz container health", env), check=1)
+    assert health.stdout.startswith("zookeeper: not ready")
 
 
 @pytest.mark.root
