@@ -10,7 +10,7 @@ namespace kz::dev {
 // however the parent exits. Call it after hold_stop_signals(). Fails if the input is a file, which would end at once.
 Fallible<void> stop_when_input_closes();
 
-// A private directory in $TMPDIR or /tmp. The destructor stops the logging, and deletes it with its contents.
+// A private directory in $TMPDIR or /tmp. The destructor stops logging, and then deletes the whole directory.
 class EphemeralDirectory {
  public:
   EphemeralDirectory() = default;
