@@ -5,6 +5,7 @@ Usage: host_failover.py KZ [--rounds N] [--implementation apache] [--apache-time
 The producer is librdkafka with acks=all. A round fails if a record is lost."""
 
 import argparse
+import re
 import sys
 import time
 
@@ -18,6 +19,10 @@ from kzlib.deploy.deployed_cluster import HOSTS
 TIMEOUT_KEYS = {"zookeeper": ("tickTime", "initLimit", "syncLimit"), "kafka": ("zookeeper.session.timeout.ms",)}
 
 APACHE_KAFKA, APACHE_ZOOKEEPER = "3.9.1", "3.9.4"
+
+# After a request timeout, the idempotent producer of librdkafka 2.0.2 can fail permanently or write a duplicate. Both
+# have happened with Apache's brokers. A duplicate together with a lost or reordered record does not match.
+LIBRDKAFKA_FAULTS = re.compile(r"sequence desynchronization|\{'duplicate': \[[\d, ]+\]\}")
 
 
 def start_apache(cluster):
@@ -102,16 +107,15 @@ def measure(cluster, load, worst):
 
 
 def measure_with_new_clients(cluster, client, worst):
-    """After a request timeout, the idempotent producer of librdkafka 2.0.2 can fail permanently with either
-    implementation. So each round has its own producer, and is repeated once if that happens too early."""
+    """Each round has its own producer, and is repeated once after one of the LIBRDKAFKA_FAULTS."""
     for may_repeat in True, False:
         with verified_load.DeploymentLoad(cluster.hosts, config=client, topic=f"load-{time.time_ns()}") as load:
             try:
                 result = measure(cluster, load, worst)
             except AssertionError as error:
-                if not may_repeat or "sequence desynchronization" not in str(error):
+                if not may_repeat or not LIBRDKAFKA_FAULTS.search(str(error)):
                     raise
-                print("The producer failed with a sequence error; repeating the round", file=sys.stderr)
+                print(f"Repeating the round after this error: {error}", file=sys.stderr)
                 result = None
         await_recovery(cluster)
         if result:

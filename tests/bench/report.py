@@ -115,6 +115,7 @@ def measure_controller(kz):
 @with_conditions
 def measure_host(kz):
     for system in KAFKA:
+        print(f"{time.strftime('%T')} host, {system}", flush=True)
         for metric, value in host_failover.measure_all(kz, ROUNDS, system, client={"socket.timeout.ms": 5000}):
             yield system, metric, value
 
