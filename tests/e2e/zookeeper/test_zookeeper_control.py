@@ -109,6 +109,7 @@ def test_the_log_is_written_when_start_returns(home):
         home.out_file.resolve(),
         "-etrace=write",
         "-einject=write:delay_enter=50ms",
+        "-EASAN_OPTIONS=detect_leaks=0",  # LeakSanitizer fails under ptrace
     )
     home.out_file.parent.mkdir()
     home.out_file.touch()
