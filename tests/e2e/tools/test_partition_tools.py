@@ -33,14 +33,14 @@ def cluster(kz, tmp_path_factory):
 
 @pytest.mark.slow
 def test_get_offsets_sends_one_request_per_broker_for_ten_thousand_partitions(cluster, topic):
-    cluster.create_topic(topic, 10000, 1, "--command-config", kzlib.REPO / "tests/e2e/long_timeouts.properties")
+    cluster.create_topic(topic, 10000, 1, *kzlib.LONG_ADMIN_TIMEOUTS)
     cluster.tool("get-offsets", "--topic", topic, check=0)  # returns when all partitions have a leader
     for relay in cluster.relays:
         relay.requests.clear()
     lines = cluster.tool("get-offsets", "--topic", topic, check=0).stdout.splitlines()
     assert lines[0] == f"{topic}:0:0" and len(lines) == 10000
     assert [sum(r.key == LIST_OFFSETS for r in relay.requests) for relay in cluster.relays] == [1, 1, 1]
-    cluster.tool("topics", "--delete", "--topic", topic, check=0)
+    cluster.tool("topics", "--delete", "--topic", topic, *kzlib.LONG_ADMIN_TIMEOUTS, check=0)
 
 
 def test_reassignment_sets_and_removes_throttles(cluster, topic, tmp_path):

@@ -288,7 +288,7 @@ def test_errors_of_kz_subcommands_are_one_line(dev, tmp_path):
 
 
 def test_closed_pipe_is_not_a_failure_but_a_full_device_is(dev, topic):
-    dev.create_topic(topic, 2000)  # the output exceeds the pipe buffer
+    dev.create_topic(topic, 2000, *kzlib.LONG_ADMIN_TIMEOUTS)  # the output exceeds the pipe buffer
     command = shlex.join([dev.kz, "topics", "--bootstrap-server", dev.bootstrap, "--describe", "--topic", topic])
     described = f"set -o pipefail; {command}"
     assert kzlib.run("bash", "-c", f"{described} | head -1", check=0).stdout.startswith(f"Topic: {topic}\t")

@@ -31,7 +31,6 @@ GROUP_COMMANDS = {
     "consumer-groups --describe --all-groups -o jsonl": '"group":"group-999","topic":"read","partition":99,',
     "lag -o json": "\n]\n",
 }
-LONG_TIMEOUTS = ("--command-config", kzlib.REPO / "tests/e2e/long_timeouts.properties")
 
 pytestmark = pytest.mark.skipif("KZ_SANITIZER" in os.environ, reason="sanitizers increase memory use")
 
@@ -68,8 +67,8 @@ def test_ten_thousand_partitions_fit_in_ten_megabytes(own_dev, idle_kb, tmp_path
     for i in range(100):
         own_dev.create_topic(f"a-{i:02}", 1)
     own_dev.tool(
-        "topics", "--create", "--topic", "large", "--partitions", 10000, "--replication-factor", 1, *LONG_TIMEOUTS,
-        check=0, timeout=5 * kzlib.LIMIT,
+        "topics", "--create", "--topic", "large", "--partitions", 10000, "--replication-factor", 1,
+        *kzlib.LONG_ADMIN_TIMEOUTS, check=0, timeout=5 * kzlib.LIMIT,
     )  # fmt: skip
     peak_kb = peak_memory(own_dev, COMMANDS, tmp_path / "output")
     assert max(peak_kb.values()) - idle_kb < GROWTH_MAX_KB, (idle_kb, peak_kb)
@@ -82,7 +81,8 @@ def test_a_hundred_thousand_offsets_fit_in_ten_megabytes(own_dev, idle_kb, tmp_p
     (tmp_path / "plan").write_text("".join(f"{group},read,{p},0\n" for group in groups for p in range(100)))
     own_dev.tool(
         "consumer-groups", "--reset-offsets", "--execute", "--from-file", tmp_path / "plan",
-        *(word for group in groups for word in ("--group", group)), *LONG_TIMEOUTS, check=0, timeout=5 * kzlib.LIMIT,
+        *(word for group in groups for word in ("--group", group)), *kzlib.LONG_ADMIN_TIMEOUTS,
+        check=0, timeout=5 * kzlib.LIMIT,
     )  # fmt: skip
     peak_kb = peak_memory(own_dev, GROUP_COMMANDS, tmp_path / "output")
     assert max(peak_kb.values()) - idle_kb < GROWTH_MAX_KB, (idle_kb, peak_kb)

@@ -19,6 +19,7 @@ from kzlib.apache import (
 from kzlib.dev import Dev
 from kzlib.process import (
     LIMIT,
+    LONG_ADMIN_TIMEOUTS,
     LONG_TIMEOUT_MS,
     REPO,
     SLOW,

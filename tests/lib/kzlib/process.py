@@ -19,6 +19,8 @@ SLOW = 5 if os.environ.get("KZ_SANITIZER") else 1  # sanitizer builds get longer
 LIMIT = 90 * SLOW  # default timeout in seconds; generous, because tests run in parallel on busy machines
 # For a timeout of a server or a client that is not the test's subject. It is below LIMIT, so wait_for() outlasts it.
 LONG_TIMEOUT_MS = 60_000 * SLOW
+# The options for an admin tool that handles thousands of partitions or groups.
+LONG_ADMIN_TIMEOUTS = ("--command-config", REPO / "tests/e2e/long_timeouts.properties")
 
 
 def run(*argv, input=None, timeout=LIMIT, env=None, check=None, cwd=None, waiting=False):
