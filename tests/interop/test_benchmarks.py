@@ -1,12 +1,14 @@
 """Smoke tests of tests/bench. They assert no speed. They are in this suite because it has Go and builds the null
 broker."""
 
+import contextlib
 import dataclasses
 import importlib
 import json
 import pathlib
 import sys
 import time
+from unittest import mock
 
 import pytest
 
@@ -76,6 +78,24 @@ def test_a_disturbed_sample_is_repeated_and_then_flagged(bench, name, causes, ca
     samples = ({"idle": 0, "iowait": 0, "steal": 0, cause: 0.5, "call": i} for i, cause in enumerate(causes, 1))
     result = bench("report").undisturbed(lambda: next(samples), bench("fleet").WORKLOADS[name])
     assert (result["call"], result["disturbed"]) == (calls, flagged)
+
+
+@pytest.mark.parametrize(
+    "problems, passes",
+    [
+        ([{"duplicate": [80]}], True),
+        ([{"duplicate": [80]}, {"duplicate": [7]}], False),
+        ([{"lost": [3], "duplicate": [80]}], False),
+    ],
+)
+def test_a_round_of_host_failover_is_repeated_once_after_a_duplicate(bench, monkeypatch, problems, passes):
+    host_failover = bench("host_failover")
+    errors = [AssertionError(f"records of load: {problem}") for problem in problems]
+    monkeypatch.setattr(host_failover, "measure", mock.Mock(side_effect=[*errors, (2.0, 5.0)]))
+    monkeypatch.setattr(host_failover, "await_recovery", mock.Mock())
+    monkeypatch.setattr(host_failover.verified_load, "DeploymentLoad", mock.MagicMock())
+    with contextlib.nullcontext() if passes else pytest.raises(AssertionError, match="records of load"):
+        assert host_failover.measure_with_new_clients(mock.Mock(), {}, worst=False) == (2.0, 5.0)
 
 
 def test_controller_failover(kz, bench):
