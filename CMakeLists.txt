@@ -109,6 +109,8 @@ endif()
 if(KZ_SANITIZE)
   target_compile_options(kz_options INTERFACE -fsanitize=${KZ_SANITIZE} -fno-omit-frame-pointer -fno-sanitize-recover=all)
   target_link_options(kz_options INTERFACE -fsanitize=${KZ_SANITIZE})
+  # UBSan's vptr check needs a pipe, so it gives false reports in the tests that use up all file descriptors.
+  target_compile_options(kz_options INTERFACE -fno-sanitize=vptr)
   if(KZ_SANITIZE MATCHES undefined AND CMAKE_CXX_COMPILER_ID STREQUAL Clang)
     target_compile_options(kz_options INTERFACE -fsanitize-ignorelist=${PROJECT_SOURCE_DIR}/tests/tools/ubsan.ignore)
   endif()

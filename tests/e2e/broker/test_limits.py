@@ -93,8 +93,6 @@ def test_more_idle_connections_than_file_descriptors(kz, tmp_path, topic):
         dev.stop()
 
 
-# UBSan opens a pipe to check an object's dynamic type, and reports an invalid vptr if it cannot.
-@pytest.mark.skipif("KZ_SANITIZER" in os.environ, reason="UBSan needs free file descriptors")
 @pytest.mark.parametrize("idle", [0, 500])
 def test_fetch_of_more_partitions_than_file_descriptors(kz, tmp_path, topic, idle):
     dev = kzlib.Dev(wrapped(kz, tmp_path, "-n 400"), tmp_path).start()
