@@ -277,7 +277,9 @@ def wait_for_rest(cluster):
 def wait_for_maintenance(cluster):
     """Waits until retention and compaction have both worked on a new, healthy topic."""
     [broker] = cluster.brokers
-    cluster.create_topic("healthy", 1, 1, "--config=cleanup.policy=compact,delete")
+    # If the cleaner runs between two appends, the log ends up half dirty, and the default ratio requires more.
+    configs = "cleanup.policy=compact,delete", "min.cleanable.dirty.ratio=0.01"
+    cluster.create_topic("healthy", 1, 1, *(f"--config={config}" for config in configs))
     [directory] = cluster.dir.glob("broker-*/healthy-0")
     now = int(time.time() * 1000)
     with contextlib.closing(kafkawire.Connection(broker.port)) as connection:
