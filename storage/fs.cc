@@ -56,14 +56,22 @@ Status FileSystem::write_and_rename(const std::string& path, std::string_view co
 }
 
 Status FileSystem::create_directories_durably(const std::string& path) {
-  if (path.empty() || exists(path)) return {};
-  const std::string parent = parent_directory(path);
-  if (parent != path) KZ_RETURN_IF_ERROR(create_directories_durably(parent));
+  std::vector<std::string> missing;  // the innermost first
+  for (std::string each = path; !each.empty() && !exists(each); each = parent_directory(each)) {
+    missing.push_back(each);
+    if (parent_directory(each) == each) break;
+  }
+  if (missing.empty()) return {};
   KZ_RETURN_IF_ERROR(create_directories(path));
-  const Status synced = sync_directory(parent);
-  if (synced || synced.error().code == Errc::kPermission) return {};
-  std::ignore = remove(path);  // otherwise the next call would take it for durable
-  return synced;
+  Status done;
+  for (auto each = missing.rbegin(); done && each != missing.rend(); ++each) {
+    done = sync_directory(parent_directory(*each));
+    if (!done && done.error().code == Errc::kPermission) done = {};
+  }
+  if (done) return {};
+  // Otherwise the next call would take them for durable.
+  for (const std::string& each : missing) std::ignore = remove(each);
+  return done;
 }
 
 Status FileSystem::write_atomically(const std::string& path, std::string_view contents, bool sync_dir) {

@@ -283,12 +283,16 @@ class PosixFs final : public FileSystem {
     return remove(path);
   }
 
+  // A new directory is closed to other users, whatever the umask. New parents are not, because they hold no data, and
+  // the directory may be handed to another user who must reach it.
   Status create_directories(const std::string& path) override {
+    constexpr mode_t kClosed = 0770;
     KZ_RETURN_IF_ERROR(locked_directories_.check(path));
+    const size_t last_name = path.find_last_not_of('/');
     for (size_t slash = path.find('/', 1); slash != std::string::npos; slash = path.find('/', slash + 1)) {
-      KZ_RETURN_IF_ERROR(make_directory(path.substr(0, slash)));
+      KZ_RETURN_IF_ERROR(make_directory(path.substr(0, slash), slash >= last_name ? kClosed : 0777));
     }
-    return make_directory(path);
+    return make_directory(path, kClosed);
   }
 
   Status sync_directory(const std::string& path) override {
@@ -419,9 +423,9 @@ class PosixFs final : public FileSystem {
     }
   }
 
-  static Status make_directory(const std::string& path) {
+  static Status make_directory(const std::string& path, mode_t permissions) {
     assert_may_block(path);
-    if (::mkdir(path.c_str(), 0777) == 0 || errno == EEXIST) {
+    if (::mkdir(path.c_str(), permissions) == 0 || errno == EEXIST) {
       struct stat st{};
       if (::stat(path.c_str(), &st) == 0 && !S_ISDIR(st.st_mode))
         return failed_on(path, {Errc::kExists, "mkdir", ENOTDIR});

@@ -142,7 +142,8 @@ std::unique_ptr<PinnedFile> pin_directory(const std::vector<MountPoint>& mounts,
   for (const Path& name : directory.lexically_normal().relative_path()) {
     if (name.empty()) continue;
     path /= name;
-    if (create && !server_can_write(current->status())) ::mkdirat(current->fd(), name.c_str(), 0755);
+    if (create && !server_can_write(current->status()))
+      ::mkdirat(current->fd(), name.c_str(), path / "" == directory.lexically_normal() / "" ? 0750 : 0755);
     current =
         std::make_unique<PinnedFile>(*current, name, std::ranges::count(mounts, path.string(), &MountPoint::path) != 0);
   }

@@ -299,7 +299,7 @@ int start(const Invocation& invocation, const Parsed&) {
   }
   const std::string directory = log_directory(invocation);
   const bool files = arguments->daemon || writes_log_files(invocation);
-  const auto created = files ? storage::posix_fs().create_directories(directory) : Status{};
+  const auto created = files ? create_log_directory(directory) : Status{};
   ServerLog logging{.broker_directory = files ? directory : ""};
   load_kafka_log4j(invocation.called_path, logging.broker_directory, LoggingServer::kBroker, logging);
   warn_of_jars(storage::parent_directory(invocation.called_path) + "/../libs", logging.warnings);

@@ -44,8 +44,8 @@ Fallible<void> check_writable(const std::string& path, const std::string& direct
 
 // The top level shows a volume of another user, without a system call for each segment.
 Fallible<void> prepare_data_directory(const std::string& directory) {
-  std::error_code ignored;  // check_writable() reports it
-  std::filesystem::create_directories(directory, ignored);
+  std::error_code ignored;
+  (void)storage::posix_fs().create_directories(directory);  // check_writable() reports a failure
   KZ_RETURN_IF_ERROR(check_writable(directory, directory));
   const auto names = storage::posix_fs().list(directory).value_or(std::vector<std::string>());
   const bool of_broker = std::ranges::count(names, storage::kMetaPropertiesName) != 0;

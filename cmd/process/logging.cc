@@ -350,6 +350,13 @@ std::string log_timestamp() {
   return fmt::format("{},{:03}", text, now.tv_usec / 1000);
 }
 
+Status create_log_directory(const std::string& path) {
+  std::error_code error;
+  std::filesystem::create_directories(path, error);
+  if (error) return fail(Errc::kIo, "mkdir", error.value());
+  return {};
+}
+
 void start_server_logging(const ServerLog& to) {
   g_myid = to.myid;
   const LogRouting routing = to.log4j ? *to.log4j : default_routing(to);

@@ -12,6 +12,7 @@
 #include "cmd/process/rolling_file.h"
 #include "core/base/log.h"
 #include "core/base/log_levels.h"
+#include "core/base/result.h"
 
 namespace kz::cmd {
 
@@ -61,6 +62,8 @@ struct ServerLog {
   bool reports_slow_build = true;          // in a build without optimization, the first line says so
   std::vector<std::string> warnings = {};  // about these settings; they are the first lines of the log
 };
+// Creates a directory for log files. Unlike a data directory, it is as open as the umask allows, for log collectors.
+Status create_log_directory(const std::string& path);
 // Starts logging for a server. Standard output replaces a file that cannot be opened. This starts a thread, so call it
 // after any fork.
 void start_server_logging(const ServerLog& to);

@@ -5,6 +5,7 @@
 #include "cmd/environment/home_jars.h"
 #include "cmd/environment/log4j.h"
 #include "cmd/environment/system_properties.h"
+#include "cmd/process/logging.h"
 
 #include <fmt/format.h>
 #include <signal.h>
@@ -177,7 +178,8 @@ void create_pid_and_log_directories(const Script& script) {
   auto& fs = storage::posix_fs();
   for (const std::string& dir : {storage::parent_directory(script.pid_file), script.env.log_dir}) {
     if (dir.empty() || fs.exists(dir)) continue;
-    if (const Status created = fs.create_directories(dir); !created)
+    const bool holds_data = dir == script.data_dir;
+    if (const Status created = holds_data ? fs.create_directories(dir) : create_log_directory(dir); !created)
       err("mkdir: cannot create directory '{}': {}\n", dir, std::strerror(static_cast<int>(created.error().detail)));
   }
 }

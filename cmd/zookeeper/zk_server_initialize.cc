@@ -38,7 +38,9 @@ Fallible<void> reset(storage::FileSystem& fs, const std::string& directory) {
     if (fs.exists(directory + part) && !fs.remove_tree(directory + part))
       return failure("cannot remove " + directory + part);
   }
-  if (const Status created = fs.create_directories(directory + "/version-2"); !created)
+  Status created = fs.create_directories(directory);  // as a parent, it would stay open to other users
+  if (created) created = fs.create_directories(directory + "/version-2");
+  if (!created)
     return failure("cannot create " + directory +
                    "/version-2: " + std::strerror(static_cast<int>(created.error().detail)));
   return {};

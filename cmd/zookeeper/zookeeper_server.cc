@@ -11,6 +11,7 @@
 #include "cmd/environment/log4j.h"
 #include "cmd/environment/system_properties.h"
 #include "cmd/process/daemon.h"
+#include "cmd/process/logging.h"
 #include "cmd/zookeeper/zk_run.h"
 #include "cmd/zookeeper/zk_server.h"
 #include "storage/fs.h"
@@ -26,7 +27,7 @@ std::string kafka_log_dir(const Invocation& invocation) {
 
 std::string out_file(const Invocation& invocation) {
   const std::string dir = kafka_log_dir(invocation);
-  if (!storage::posix_fs().exists(dir)) (void)storage::posix_fs().create_directories(dir);  // errors surface on open
+  (void)create_log_directory(dir);  // errors surface on open
   return dir + "/zookeeper.out";
 }
 

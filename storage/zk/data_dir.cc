@@ -119,7 +119,10 @@ DataDirResult<void> DataDir::make_directory(const std::string& path, const char*
                     "(zookeeper.datadir.autocreate is false). Please create this directory manually.",
                     what, path));
   }
-  if (const Status made = fs_.create_directories_durably(path); !made)
+  // In two steps, because new parents stay open to other users.
+  Status made = fs_.create_directories_durably(parent_directory(path));
+  if (made) made = fs_.create_directories_durably(path);
+  if (!made)
     return directory_failure(made.error(),
                              fmt::format("Unable to create {} directory {}: {}", what, path, error_text(made.error())));
   return {};

@@ -42,7 +42,7 @@ has_joined_a_quorum() { grep -qs '[1-9]' /var/lib/zookeeper/data/version-2/curre
 await_ensemble() {
   local data=/var/lib/zookeeper/data server others shown=''
   ! has_joined_a_quorum || return 0
-  mkdir -p $data
+  (umask 027 && mkdir -p $data)
   set_flag empty
   until [ -f $data/initialize ] || compgen -G "$data/version-2/snapshot.*" > /dev/null; do
     others=''
