@@ -120,8 +120,7 @@ std::vector<std::string> warnings_of(const ServerProperties& properties, std::ve
   for (const LegacyListener& legacy : legacy_listeners(properties.values)) {
     applied_removed_keys.insert(legacy.sources.begin(), legacy.sources.end());
     out.push_back(fmt::format(
-        "Using {0}={1} from {2}{3}, as Kafka 2.7 does. Set {0} instead, because an "
-        "inter.broker.protocol.version of 3.0 or later disables the old keys",
+        "Using {0}={1} from {2}{3}, as Kafka 2.7 does. Set {0} instead, because Kafka 3.0 removed the old keys",
         legacy.key, legacy.value, fmt::join(legacy.sources, " and "), location_of(properties, legacy.sources.front())));
     if (advertises_unbound_default_port(legacy, properties.values)) {
       out.push_back("advertised.host.name" + location_of(properties, "advertised.host.name") +
@@ -215,6 +214,13 @@ std::expected<LoadedConfig, ConfigProblem> load_config(const ServerProperties& p
     if (auto parsed = parse_config(*key, value); !parsed) {
       return reject(name, parsed.error().text(), ConfigProblem::Kind::kInvalidValue);
     }
+  }
+  for (const auto& endpoint : config->bind_endpoints) {
+    if (!contradicts_host_name(properties.values, endpoint.host)) continue;
+    return reject("host.name",
+                  fmt::format("listeners{} binds port {} on all interfaces, and not only on this address; write the "
+                              "address into listeners, or remove host.name to listen on all interfaces",
+                              location_of(properties, "listeners"), endpoint.port));
   }
   if (properties.values.contains("authorizer.zookeeper.url")) {
     return reject("authorizer.zookeeper.url",

@@ -65,6 +65,7 @@ std::string_view ignored_kraft_key_reason(std::string_view name) {
 
 // Keys that Apache Kafka also ignores when process.roles is set.
 bool is_zookeeper_mode_key(std::string_view name) {
+  if (name == "host.name") return false;  // the broker rejects it beside a listener on all interfaces
   return name.starts_with("zookeeper.") || name == "inter.broker.protocol.version" ||
          name == "broker.id.generation.enable" || name == "reserved.broker.max.id" || is_legacy_listener_key(name);
 }

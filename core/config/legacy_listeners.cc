@@ -42,15 +42,29 @@ bool brokers_need_only_plaintext(const ConfigMap& properties) {
          !properties.contains("control.plane.listener.name");
 }
 
+bool means_all_interfaces(std::string_view host) {
+  return host == "0.0.0.0" || host.find_first_not_of("[]:0") == std::string_view::npos;
+}
+
+bool limits_binding(const ConfigMap& properties) {
+  return !means_all_interfaces(trimmed_value_or(properties, "host.name", ""));
+}
+
 }  // namespace
+
+bool contradicts_host_name(const ConfigMap& properties, std::string_view listener_host) {
+  return limits_binding(properties) && means_all_interfaces(listener_host);
+}
 
 bool is_legacy_listener_key(std::string_view key) {
   return key == "host.name" || key == "port" || key == "advertised.host.name" || key == "advertised.port";
 }
 
 std::vector<LegacyListener> legacy_listeners(const ConfigMap& properties) {
-  if (parse_protocol_version(trimmed_value_or(properties, "inter.broker.protocol.version", "2.7")) >= 300) return {};
   const auto has = [&](const char* key) { return properties.contains(key); };
+  const bool of_kafka_3 =
+      parse_protocol_version(trimmed_value_or(properties, "inter.broker.protocol.version", "2.7")) >= 300;
+  if (of_kafka_3 && (has("listeners") || !limits_binding(properties))) return {};
 
   std::vector<LegacyListener> out;
   if (!has("listeners") && (has("host.name") || has("port"))) {

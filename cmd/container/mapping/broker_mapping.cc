@@ -229,6 +229,8 @@ void translate_host_and_port(Mapper& mapper, Settings& config, const std::option
   const auto dismiss = [&](const std::optional<Setting>& setting) {
     if (setting) mapper.dismiss(setting->source, "the listeners are set");
   };
+  // The broker rejects it beside a listener on all interfaces.
+  if (bind_host) config["host.name"] = *bind_host;
 
   if (config.contains("advertised.listeners")) {
     dismiss(given_host);
@@ -238,6 +240,7 @@ void translate_host_and_port(Mapper& mapper, Settings& config, const std::option
     config["advertised.listeners"] = {
         fmt::format("PLAINTEXT://{}:{}", name ? name->value : "", public_port ? public_port->value : port),
         (name ? name : public_port)->source};
+    if (!config.contains("listeners")) config.erase("host.name");
     set_default(config, "listeners", fmt::format("PLAINTEXT://{}:{}", bind_host ? bind_host->value : "", port),
                 bind_port ? bind_port->source : kDefaultSource);
     if (!public_port && !bind_port && mapper.host.exists("/var/run/docker.sock")) {
@@ -249,9 +252,9 @@ void translate_host_and_port(Mapper& mapper, Settings& config, const std::option
   const bool only_plaintext =
       advertised.empty() || (advertised.size() == 1 && listener_name(advertised[0]) == "PLAINTEXT");
   if (config.contains("listeners") || !only_plaintext) {
-    dismiss(bind_host);
     dismiss(bind_port);
   } else if (bind_host || bind_port) {
+    config.erase("host.name");
     config["listeners"] = {fmt::format("PLAINTEXT://{}:{}", bind_host ? bind_host->value : "", port),
                            (bind_port ? bind_port : bind_host)->source};
   } else if (!advertised.empty() && config.at("advertised.listeners").source.starts_with("KAFKA_CFG_")) {

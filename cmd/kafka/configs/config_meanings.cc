@@ -257,7 +257,7 @@ constexpr ZooKeyMeaning kZooMeanings[] = {
      "Whether a server that has lost its quorum continues to serve read-only clients."},
     {"admin.enableServer", "true", "Whether the HTTP AdminServer is started."},
     {"admin.serverPort", "8080", "Port of the AdminServer."},
-    {"admin.serverAddress", "0.0.0.0", "Bind address of the AdminServer."},
+    {"admin.serverAddress", "0.0.0.0", "Bind address of the AdminServer. If not set, it follows the client port's."},
     {"admin.commandURL", "/commands", "URL prefix of the AdminServer's commands."},
     {"admin.idleTimeout", "30000", "Milliseconds after which an idle AdminServer connection is closed."},
     {"admin.portUnification", "false", "Whether the AdminServer accepts both HTTP and HTTPS on its port."},

@@ -58,7 +58,8 @@ std::expected<void, StartFailure> ClientService::open(BackupCommands::Server bac
     if (action == zk::AdminAction::kResetObservers && ensemble_) ensemble_->monitor.reset_observer_stats();
   };
   Monitoring::Source source{std::bind_front(&ClientService::info, this), reset_stats};
-  KZ_RETURN_IF_ERROR(context_.monitoring.open(context_.reactor, std::move(source), std::move(backup), !ensemble_));
+  KZ_RETURN_IF_ERROR(context_.monitoring.open(context_.reactor, std::move(source), std::move(backup), !ensemble_,
+                                              address_ ? address_->host : config.secure_client_port_address));
   return bind();
 }
 

@@ -36,7 +36,7 @@ Monitoring::Monitoring(storage::FileSystem& fs, const zk::ZooConfig& config) : f
 }
 
 std::expected<void, StartFailure> Monitoring::open(net::Reactor& reactor, Source source, BackupCommands::Server backup,
-                                                   bool admin_is_fatal) {
+                                                   bool admin_is_fatal, const std::string& client_host) {
   constexpr int kExitAdminServer = 4;
   constexpr Duration kMetricsIdle = ms(30000);  // Jetty's default
   source_ = std::move(source);
@@ -69,7 +69,8 @@ std::expected<void, StartFailure> Monitoring::open(net::Reactor& reactor, Source
 
   if (!config_.admin_enabled) return {};
   backup_ = std::make_unique<BackupCommands>(reactor, config_, metrics_, std::move(backup));
-  const auto opened = open_admin(reactor);
+  const bool follows_clients = !config_.values.contains("admin.serverAddress") && !client_host.empty();
+  const auto opened = open_admin(reactor, follows_clients ? client_host : config_.admin_address);
   if (opened) return {};
 
   admin_.reset();
@@ -83,10 +84,10 @@ std::expected<void, StartFailure> Monitoring::open(net::Reactor& reactor, Source
                                       kExitAdminServer});
 }
 
-Fallible<void> Monitoring::open_admin(net::Reactor& reactor) {
-  const auto problem = [this](const std::string& why) {
-    return failure(fmt::format("Problem starting AdminServer on address {}, port {} and command URL {}: {}",
-                               config_.admin_address, config_.admin_port, config_.admin_command_url, why));
+Fallible<void> Monitoring::open_admin(net::Reactor& reactor, const std::string& host) {
+  const auto problem = [&](const std::string& why) {
+    return failure(fmt::format("Problem starting AdminServer on address {}, port {} and command URL {}: {}", host,
+                               config_.admin_port, config_.admin_command_url, why));
   };
 
   net::TlsConfig tls{nullptr, !config_.admin_force_https};
@@ -112,9 +113,9 @@ Fallible<void> Monitoring::open_admin(net::Reactor& reactor) {
       [this](const auto& request, const auto& exchange, const auto& headers) {
         return run_long_command(request, exchange, headers);
       });
-  const auto port = admin_->listen(config_.admin_address, config_.admin_port, std::move(tls));
+  const auto port = admin_->listen(host, config_.admin_port, std::move(tls));
   if (!port) return problem(net::listen_error_text(port.error()));
-  admin_logger_.info("Started AdminServer on address {}, port {} and command URL {}", config_.admin_address, *port,
+  admin_logger_.info("Started AdminServer on address {}, port {} and command URL {}", host, *port,
                      config_.admin_command_url);
   return {};
 }

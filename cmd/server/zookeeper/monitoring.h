@@ -30,9 +30,10 @@ class Monitoring {
   };
   Monitoring(storage::FileSystem& fs, const zk::ZooConfig& config);
   // Starts the configured admin server and metrics endpoint. As in Apache, an admin server failure ends a standalone
-  // server with status 4 (`admin_is_fatal`), while a server in an ensemble continues without it.
+  // server with status 4 (`admin_is_fatal`), while a server in an ensemble continues without it. Without
+  // admin.serverAddress, the admin server binds `client_host`, the address on which the server accepts clients.
   std::expected<void, StartFailure> open(net::Reactor& reactor, Source source, BackupCommands::Server backup,
-                                         bool admin_is_fatal);
+                                         bool admin_is_fatal, const std::string& client_host);
   void close();
   uint16_t metrics_port() const { return metrics_port_; }  // the Prometheus port, or 0 if disabled
 
@@ -48,7 +49,7 @@ class Monitoring {
   bool take_arguments(std::string_view word, std::string_view args);
 
  private:
-  Fallible<void> open_admin(net::Reactor& reactor);
+  Fallible<void> open_admin(net::Reactor& reactor, const std::string& host);
   // Takes over the commands that respond later: backups and listings.
   bool run_long_command(const net::HttpRequest& request, const std::shared_ptr<net::HttpExchange>& exchange,
                         const net::HttpHeaders& headers);

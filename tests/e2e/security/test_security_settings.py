@@ -229,9 +229,10 @@ def test_a_broker_starts_with_leftovers_that_let_nobody_in(kz, tmp_path, zookeep
         broker.stop()
 
 
-def test_host_name_and_port_of_kafka_2_restrict_the_listener(kz, tmp_path, zookeeper):
+@pytest.mark.parametrize("version", ["", "inter.broker.protocol.version=3.9\n"])
+def test_host_name_and_port_of_kafka_2_restrict_the_listener(kz, tmp_path, zookeeper, version):
     port = kzlib.free_port()
-    file = broker_file(tmp_path, zookeeper, port, f"host.name=127.0.0.5\nport={port}\n")
+    file = broker_file(tmp_path, zookeeper, port, f"host.name=127.0.0.5\nport={port}\n{version}")
     file.write_text(file.read_text().replace("listeners=", "#listeners="))
     with running_broker(kz, file, {"KAFKA_PORT": "tcp://10.0.0.1:9092"}) as broker:  # as Kubernetes sets it
         assert f"Using listeners=PLAINTEXT://127.0.0.5:{port} from host.name and port" in broker.output()

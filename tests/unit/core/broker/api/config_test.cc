@@ -267,7 +267,9 @@ TEST_CASE("host.name, port and their advertised forms apply as in Kafka 2.7") {
       {"listeners=PLAINTEXT://c:3\nhost.name=a\nport=1", "c:3", "c:3"},
       {"listeners=PLAINTEXT://c:3\nadvertised.host.name=b", "c:3", "b:9092"},
       {"advertised.listeners=PLAINTEXT://d:4\nadvertised.host.name=b\nport=1", ":1", "d:4"},
-      {"host.name=a\nadvertised.port=2\ninter.broker.protocol.version=3.0", ":9092", ":9092"},
+      {"port=1\nadvertised.host.name=b\ninter.broker.protocol.version=3.0", ":9092", ":9092"},
+      {"host.name=a\nport=1\nadvertised.host.name=b\ninter.broker.protocol.version=3.9", "a:1", "b:1"},
+      {"host.name=0.0.0.0\nlisteners=PLAINTEXT://:3", ":3", ":3"},
       // Kafka 2.7 rejects this file, and later releases accept it.
       {"listeners=SSL://c:3\ninter.broker.listener.name=SSL\nadvertised.host.name=b", "c:3", "c:3"},
   };
@@ -286,10 +288,23 @@ TEST_CASE("host.name, port and their advertised forms apply as in Kafka 2.7") {
   CHECK(load_config(file("port=x")).error().message.ends_with("(this value comes from port)"));
 }
 
+TEST_CASE("a listener on all interfaces contradicts host.name") {
+  for (const std::string host : {"", "0.0.0.0", "[::]"}) {
+    CAPTURE(host);
+    const auto loaded =
+        load_config(file("host.name=a\nadvertised.listeners=PLAINTEXT://a:1\n"
+                         "listeners=PLAINTEXT://a:1,SSL://" +
+                         host + ":2"));
+    REQUIRE(!loaded.has_value());
+    CHECK(loaded.error().key == "host.name");
+    CHECK(loaded.error().message.contains("binds port 2 on all interfaces"));
+  }
+}
+
 TEST_CASE("unknown, removed and unimplemented keys cause warnings, not errors") {
   const auto loaded =
       load_config(file("hostname=x\nhost.name=y\nsasl.kerberos.kinit.cmd=k\nsecurity.providers=x\n"
-                       "inter.broker.protocol.version=3.0\n"));
+                       "inter.broker.protocol.version=3.0\nlisteners=PLAINTEXT://z:1\n"));
   REQUIRE(loaded.has_value());
   REQUIRE(loaded->warnings.size() == 4);
   CHECK(loaded->warnings[0].find("host.name (server.properties:3) was removed in Kafka 3.0") != std::string::npos);
