@@ -17,7 +17,7 @@ complete -c kz -n '__fish_seen_subcommand_from dev' -l zookeeper-port -x -a '(__
 complete -c kz -n '__fish_seen_subcommand_from dev' -l metrics-port -x -a '(__kz_values)' -d 'Port of the first broker\'s metrics endpoint (/metrics for Prometheus, /live and /ready)'
 complete -c kz -n '__fish_seen_subcommand_from dev' -l ui-port -x -a '(__kz_values)' -d 'Port of the web console'
 complete -c kz -n '__fish_seen_subcommand_from dev' -l no-ui -d 'Do not start the web console'
-complete -c kz -n '__fish_seen_subcommand_from dev' -l api-port -x -a '(__kz_values)' -d 'Serve the verbs as an HTTP API on this port, without a login'
+complete -c kz -n '__fish_seen_subcommand_from dev' -l api-port -x -a '(__kz_values)' -d 'Serve the verbs as an HTTP API on this port, to all users and without a login'
 complete -c kz -n '__fish_seen_subcommand_from dev' -l api-host -r -a '(__kz_values)' -d 'The address of --api-port'
 complete -c kz -n '__fish_seen_subcommand_from dev' -l data-dir -r -a '(__kz_values)' -d 'Data directory'
 complete -c kz -n '__fish_seen_subcommand_from dev' -l host -r -a '(__kz_values)' -d 'The address that all servers listen on'

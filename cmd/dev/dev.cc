@@ -24,6 +24,8 @@
 #include "cmd/process/logging.h"
 #include "cmd/process/shutdown_deadline.h"
 #include "cmd/terminal/rows.h"
+#include "cmd/ui/security/owner_access.h"
+#include "cmd/ui/security/request_checks.h"
 #include "core/base/error_text.h"
 #include "core/base/failure.h"
 #include "core/text/escape.h"
@@ -76,8 +78,8 @@ constexpr Option kOptions[] = {
      "Port of the web console. 0 picks a free port and prints it. Default: 8080, or a free port if that is taken."},
     {"no-ui", ArgKind::kFlag, "", "Do not start the web console."},
     {"api-port", ArgKind::kInt, "PORT",
-     "Serve the verbs as an HTTP API on this port, without a login. 0 picks a free port and prints it. Disabled by "
-     "default."},
+     "Serve the verbs as an HTTP API on this port, to all users and without a login. 0 picks a free port and prints "
+     "it. Disabled by default."},
     {"api-host", ArgKind::kString, "ADDRESS",
      "The address of --api-port. Anyone who can reach it controls the cluster and can read the password of --secure.",
      "127.0.0.1"},
@@ -472,12 +474,17 @@ class DevFrontends {
       if (auto started = start_dev_console(cluster_, api_, line.ui_port)) {
         console_ = std::move(*started);
         banner += "web console on " + console_->url() + "\n";
+        if (console_->serves_only_owner()) banner += ui::owner_link_line(console_->url());
       } else {
         print_dev_error("the web console is not available: " + started.error().text());
       }
     }
     if (line.api_port) {
-      KZ_TRY(http_, with_context(start_dev_api(options, api_, {parsed.get("api-host"), *line.api_port}), "--api-port"));
+      const HostPort address{parsed.get("api-host"), *line.api_port};
+      // The API that --ephemeral implies is nobody's choice to let others in.
+      const bool chosen = parsed.has("api-port") || !ui::is_loopback_host(address.host);
+      const DevApiAccess access = chosen ? DevApiAccess::kEveryone : DevApiAccess::kOwner;
+      KZ_TRY(http_, with_context(start_dev_api(options, api_, address, access), "--api-port"));
       banner += "HTTP API on " + api_url() + "\n";
     }
     std::string login;
@@ -509,6 +516,7 @@ class DevFrontends {
   std::string ready_line(const std::string& log_file) {
     boost::json::object out = dev::cluster_status(cluster_);
     out.insert({{"api_url", api_url()},
+                {"api_token", ui::printable_owner_token()},
                 {"console_url", console_ ? boost::json::value(console_->url()) : boost::json::value()},
                 {"data_dir", cluster_.options().data_dir},
                 {"log_file", log_file}});
@@ -621,7 +629,8 @@ const Command kDevCommand{
         "Starts a ZooKeeper server and a Kafka broker in one process, prints their addresses and the data directory, "
         "and runs until Ctrl-C. The defaults suit local development: topics have up to three replicas, consumer "
         "groups have no initial rebalance delay, and leaders do not move back to their preferred replicas.\n\n"
-        "It also starts the web console (see `kz help ui`). If --host is not a loopback address, the console listens "
+        "It also starts the web console, which serves only you unless it has users (see `kz help ui`). If --host is "
+        "not a loopback address, the console listens "
         "on it only if it has users, and otherwise on 127.0.0.1.\n\n"
         "The verbs make the running cluster fail, from another terminal. If you started the cluster with --data-dir, "
         "pass the same option with each verb.\n\n"

@@ -11,9 +11,7 @@ Fallible<std::unique_ptr<ui::Console>> start_dev_console(dev::DevCluster& cluste
                                                          std::optional<uint16_t> port) {
   const dev::DevOptions& options = cluster.options();
   KZ_TRY(ui::Settings settings, ui::read_settings(Parsed()));
-  settings.host = settings.users.empty() && settings.proxy.peers.empty() && !ui::is_loopback_host(options.host)
-                      ? "127.0.0.1"
-                      : options.host;
+  settings.host = settings.serves_only_owner() && !ui::is_loopback_host(options.host) ? "127.0.0.1" : options.host;
   settings.port = port.value_or(ui::kDefaultPort);
 
   const dev::Snapshot now = cluster.snapshot();
@@ -33,12 +31,16 @@ Fallible<std::unique_ptr<ui::Console>> start_dev_console(dev::DevCluster& cluste
 }
 
 Fallible<std::unique_ptr<ui::Console>> start_dev_api(const dev::DevOptions& options, dev::DevApi& api,
-                                                     const HostPort& address) {
+                                                     const HostPort& address, DevApiAccess access) {
+  const bool open = access == DevApiAccess::kEveryone;
+  std::vector<net::HttpUrl> names;
+  if (open) names.push_back({false, options.client_host(), address.port, "/"});
   return ui::Console::start({.host = address.host,
                              .port = address.port,
-                             .public_urls = {{false, options.client_host(), address.port, "/"}},
+                             .public_urls = std::move(names),
                              .dev = std::bind_front(&dev::DevApi::submit, &api),
-                             .dev_api_only = true});
+                             .dev_api_only = true,
+                             .open_to_all = open});
 }
 
 }  // namespace kz::cmd

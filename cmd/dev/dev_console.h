@@ -16,8 +16,10 @@ namespace kz::cmd {
 Fallible<std::unique_ptr<ui::Console>> start_dev_console(dev::DevCluster& cluster, dev::DevApi& api,
                                                          std::optional<uint16_t> port);
 
-// Serves only /api/dev, without a login.
+enum class DevApiAccess : uint8_t { kOwner, kEveryone };
+
+// Serves only /api/dev, without a login. For the owner, the address must be loopback.
 Fallible<std::unique_ptr<ui::Console>> start_dev_api(const dev::DevOptions& options, dev::DevApi& api,
-                                                     const HostPort& address);
+                                                     const HostPort& address, DevApiAccess access);
 
 }  // namespace kz::cmd

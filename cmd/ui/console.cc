@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "cmd/ui/api/routes.h"
+#include "cmd/ui/security/owner_access.h"
 #include "cmd/ui/security/request_checks.h"
 #include "cmd/ui/static_files.h"
 #include "core/base/largest_holder.h"
@@ -26,7 +27,8 @@ constexpr net::HttpLimits kConsoleLimits{.header_bytes = 32 << 10,
                                          .connections = 256,
                                          .idle_timeout = ms(60'000),
                                          .request_timeout = ms(30'000),
-                                         .cancel_at_end_of_input = true};
+                                         .cancel_at_end_of_input = true,
+                                         .find_peer_users = true};
 // Streams must leave connections for other requests. Changes outlive their connections, so calls need a limit too.
 constexpr size_t kStreamsMax = 128, kCallsMax = 64;  // of all holders; of each, without its streams
 constexpr size_t kCallBodyBytesMax = 32 << 20;       // of all calls of one holder
@@ -102,6 +104,7 @@ class Console::Server {
       : services_(reactor),
         public_urls_(std::move(settings.public_urls)),
         dev_api_only_(settings.dev_api_only),
+        serves_only_owner_(settings.serves_only_owner()),
         http_(reactor, kConsoleLimits, [this](const auto& exchange) { on_request(exchange); }) {
     services_.audit_log = std::move(audit_log);
     services_.users = std::move(settings.users);
@@ -125,6 +128,7 @@ class Console::Server {
     KZ_TRY(const uint16_t bound, http_.listen(host, port, std::move(tls)));
     // Browsers share cookies among all ports of a host.
     services_.cookie_name = fmt::format("kz_session_{}", bound);
+    token_cookie_name_ = fmt::format("kz_token_{}", bound);
     return bound;
   }
 
@@ -164,8 +168,20 @@ class Console::Server {
                                 {ApiErrc::kNotFound, "This port serves only /api/dev", "try /api/dev/status"});
     if (dev_api_only_ && request.headers.contains("origin"))
       return respond_with_error(*exchange, headers, {ApiErrc::kCrossOrigin, "A web page cannot use this API"});
-    if (!path.starts_with("/api/")) return serve_static_file(*exchange, path, std::move(headers));
+    const bool stranger = serves_only_owner_ && !comes_from_owner(request, token_cookie_name_);
+    if (!path.starts_with("/api/")) {
+      if (stranger || (serves_only_owner_ && request.target.starts_with("/?token=")))
+        return serve_token_page(*exchange, token_cookie_name_, std::move(headers));
+      return serve_static_file(*exchange, path, std::move(headers));
+    }
     headers.emplace_back("Cache-Control", "no-store");
+    if (stranger) {
+      return respond_with_error(*exchange, std::move(headers),
+                                {ApiErrc::kForbidden, "This port serves only the user who started kz",
+                                 dev_api_only_ ? "send the api_token of kz dev as `Authorization: Bearer TOKEN`"
+                                               : "open the link with the token that kz printed at its start, or send "
+                                                 "`Authorization: Bearer TOKEN`"});
+    }
     auto active = admit(exchange, path);
     if (!active) return respond_with_error(*exchange, std::move(headers), active.error());
     (*active)->call.headers = std::move(headers);
@@ -348,7 +364,8 @@ class Console::Server {
 
   Services services_;
   const std::vector<net::HttpUrl> public_urls_;
-  const bool dev_api_only_;
+  const bool dev_api_only_, serves_only_owner_;
+  std::string token_cookie_name_;
   std::map<uint64_t, std::unique_ptr<ActiveCall>> calls_;
   uint64_t last_id_ = 0;
   net::AsyncHttpServer http_;
@@ -372,7 +389,7 @@ Fallible<std::unique_ptr<Console>> Console::start(Settings settings) {
   for (const net::HttpUrl& url : settings.public_urls) {
     if (exposed.empty() && !is_loopback_host(url.host)) exposed = "--public-url with the host " + url.host;
   }
-  if (!exposed.empty() && !settings.dev_api_only && settings.users.empty() && settings.proxy.peers.empty()) {
+  if (!exposed.empty() && settings.serves_only_owner()) {
     return failure(exposed +
                    " requires a login: add a user to kz.toml (see `kz help ui`), or set KAFKA_MAP_USERNAME and "
                    "KAFKA_MAP_PASSWORD");
@@ -385,6 +402,7 @@ Fallible<std::unique_ptr<Console>> Console::start(Settings settings) {
   // The name that the user gave to listen on is a name of the console.
   settings.public_urls.push_back({static_cast<bool>(tls), host, port, "/"});
   std::unique_ptr<Console> console(new Console());
+  console->serves_only_owner_ = settings.serves_only_owner();
   Result<uint16_t> bound;
   console->reactor_.run_sync([&] {
     console->server_ = std::make_unique<Server>(console->reactor_, std::move(settings), std::move(audit_log));

@@ -1,5 +1,6 @@
 // Console is the server of the web console. It runs on a reactor thread of its own and connects to a cluster only when
-// a request needs it. Every request passes the same checks, in this order: Host, origin, route, session, permission.
+// a request needs it. Every request passes the same checks, in this order: Host, owner, origin, route, session,
+// permission.
 #pragma once
 #include <memory>
 #include <string>
@@ -20,6 +21,8 @@ class Console {
 
   // Such as "http://127.0.0.1:8080/".
   const std::string& url() const { return url_; }
+  // Whether it has no login, and so serves only its owner. See owner_access.h.
+  bool serves_only_owner() const { return serves_only_owner_; }
 
  private:
   class Server;
@@ -28,6 +31,7 @@ class Console {
   net::Reactor reactor_;
   std::unique_ptr<Server> server_;  // used on the reactor only
   std::string url_;
+  bool serves_only_owner_ = false;
 };
 
 }  // namespace kz::cmd::ui

@@ -26,7 +26,10 @@ struct Settings {
   std::optional<std::string> audit_log{};  // without a file, audit lines go to the process's log
   std::vector<ClusterSettings> clusters{};
   DevHandler dev{};
-  bool dev_api_only = false;  // serves nothing but /api/dev, on any address without a login, and never to a web page
+  bool dev_api_only = false;  // serves nothing but /api/dev, and never to a web page
+  bool open_to_all = false;   // needs no login, on any address
+
+  bool serves_only_owner() const { return users.empty() && proxy.peers.empty() && !open_to_all; }
 };
 
 // The options of `kz ui`. The [ui] table of kz.toml has their defaults.

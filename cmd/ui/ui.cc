@@ -12,6 +12,7 @@
 #include "cmd/process/logging.h"
 #include "cmd/process/service_notifier.h"
 #include "cmd/ui/console.h"
+#include "cmd/ui/security/owner_access.h"
 #include "cmd/ui/security/request_checks.h"
 
 namespace kz::cmd {
@@ -61,7 +62,9 @@ int run_ui(const Invocation& invocation, const Parsed&) {
   auto console = ui::Console::start(std::move(*settings));
   if (!console) return print_ui_error(console.error().text());
   if (unencrypted) hint("passwords and records cross the network unencrypted; use --tls-certificate or an HTTPS proxy");
-  std::printf("kz ui started: %s\nPress Ctrl-C to stop.\n", (*console)->url().c_str());
+  const std::string& url = (*console)->url();
+  const std::string link = (*console)->serves_only_owner() ? ui::owner_link_line(url) : "";
+  std::printf("kz ui started: %s\n%sPress Ctrl-C to stop.\n", url.c_str(), link.c_str());
   std::fflush(stdout);
   ServiceNotifier().started();
   wait_for_stop_signal();
@@ -83,7 +86,8 @@ const Command kUiCommand{
         "Serves a web console for Kafka and ZooKeeper, and its JSON API, until Ctrl-C. It shows all contexts of "
         "kz.toml, or the cluster that the options name. It logs an audit line for each change to standard output or to "
         "--audit-log.\n\n"
-        "On a loopback address, it needs no login unless there are users. Any other address requires users, and there "
+        "Without users, it listens on loopback and serves only its owner: the processes of the user that runs it, and "
+        "browsers that have opened the link with the token that it prints. Any other address requires users, and there "
         "is no default password. A user is a table [ui.users.NAME] in kz.toml with the keys password-hash and roles. "
         "`kz ui hash-password` reads a password from standard input and prints its hash. The roles are view "
         "(metadata), read (the contents of records and znodes), produce and admin. Each includes view, and admin "

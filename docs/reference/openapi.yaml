@@ -15,7 +15,7 @@ info:
 
     A stream is a GET that responds with server-sent events. `x-events` maps each event's name to the schema of its data. Close the connection to cancel the work.
 servers: [{url: 'http://localhost:8080'}]
-security: [{session: []}, {}]
+security: [{session: []}, {token: []}, {}]
 paths:
   /api/session:
     get:
@@ -1326,6 +1326,10 @@ components:
       in: cookie
       name: kz_session_8080
       description: Set by /api/login. The name ends in the console's port.
+    token:
+      type: http
+      scheme: bearer
+      description: The token that a console without users prints at its start. Processes of the user that runs it need none.
   parameters:
     cluster: {name: cluster, in: path, required: true, schema: {type: string}}
     topic: {name: topic, in: path, required: true, schema: {type: string}}

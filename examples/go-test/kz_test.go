@@ -23,6 +23,7 @@ var kzHTTP = &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 type kzCluster struct {
 	BootstrapServers string `json:"bootstrap_servers"`
 	APIURL           string `json:"api_url"`
+	APIToken         string `json:"api_token"`
 	LogFile          string `json:"log_file"`
 	t                testing.TB
 }
@@ -83,21 +84,23 @@ func startKz(t testing.TB, options ...string) *kzCluster {
 // It decodes the response into result, unless that is nil.
 func (kz *kzCluster) Get(operation string, result any) {
 	kz.t.Helper()
-	response, err := kzHTTP.Get(kz.APIURL + "/" + operation)
-	kz.check(err)
-	kz.decode(operation, response, result)
+	kz.send(http.MethodGet, operation, "", result)
 }
 
 // Post is like Get, with a JSON object as the body, as in Post("evict", `{"group": "billing"}`, nil).
 func (kz *kzCluster) Post(operation, body string, result any) {
 	kz.t.Helper()
-	response, err := kzHTTP.Post(kz.APIURL+"/"+operation, "application/json", strings.NewReader(body))
-	kz.check(err)
-	kz.decode(operation, response, result)
+	kz.send(http.MethodPost, operation, body, result)
 }
 
-func (kz *kzCluster) decode(operation string, response *http.Response, result any) {
+func (kz *kzCluster) send(method, operation, body string, result any) {
 	kz.t.Helper()
+	request, err := http.NewRequest(method, kz.APIURL+"/"+operation, strings.NewReader(body))
+	kz.check(err)
+	request.Header.Set("Content-Type", "application/json")
+	request.Header.Set("Authorization", "Bearer "+kz.APIToken)
+	response, err := kzHTTP.Do(request)
+	kz.check(err)
 	defer response.Body.Close()
 	text, err := io.ReadAll(response.Body)
 	kz.check(err)

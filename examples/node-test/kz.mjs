@@ -43,8 +43,9 @@ export async function startKz(t, ...options) {
   });
 
   async function send(method, operation, body) {
+    const headers = { "Content-Type": "application/json", Authorization: `Bearer ${ready.api_token}` };
     // Unlike the global agent, a new one never uses a proxy.
-    const settings = { method, agent: new http.Agent(), headers: { "Content-Type": "application/json" } };
+    const settings = { method, agent: new http.Agent(), headers };
     const [response] = await once(http.request(`${ready.api_url}/${operation}`, settings).end(body), "response");
     const result = await text(response);
     if (response.statusCode !== 200) throw new Error(`${operation} failed: ${result}`);

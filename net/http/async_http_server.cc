@@ -14,6 +14,7 @@
 #include "core/text/text.h"
 #include "core/tls/x500_name.h"
 #include "net/listener.h"
+#include "net/peer_user.h"
 #include "net/stream.h"
 #include "net/warning_interval.h"
 
@@ -85,11 +86,13 @@ struct AsyncHttpServer::Impl {
 // Owned by the server until it closes. Callers hold a reference while they call a method.
 class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
  public:
-  HttpConnection(AsyncHttpServer::Impl& server, std::shared_ptr<Stream> stream, std::string peer_ip)
+  HttpConnection(AsyncHttpServer::Impl& server, std::shared_ptr<Stream> stream, std::string peer_ip,
+                 std::optional<uid_t> user)
       : server_(server),
         stream_(std::move(stream)),
         peer_ip_(std::move(peer_ip)),
         network_(client_network(peer_ip_)),
+        peer_user_(user),
         active_(now()) {}
 
   void start() {
@@ -310,6 +313,7 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
     HttpMessage out = *std::exchange(incomplete_, std::nullopt);
     out.body = std::move(parsed.body());
     out.peer_ip = peer_ip_;
+    out.peer_user = peer_user_;
     out.tls = stream_->tls() != nullptr;
     if (const X509* certificate = out.tls ? stream_->tls()->peer_certificate() : nullptr) {
       out.peer_subject = tls::x500_name(X509_get_subject_name(certificate));
@@ -345,6 +349,7 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
   AsyncHttpServer::Impl& server_;
   const std::shared_ptr<Stream> stream_;
   const std::string peer_ip_, network_;
+  const std::optional<uid_t> peer_user_;
   std::optional<http::request_parser<ArrivingBody>> parser_;  // set while a request is incomplete
   std::optional<HttpMessage> incomplete_;                     // that request, once its header has arrived
   uint64_t requests_ = 0;
@@ -458,9 +463,10 @@ void AsyncHttpServer::Impl::limit_output() {
 
 void AsyncHttpServer::Impl::accepted(SecuredSocket socket, const Address& peer) {
   if (tls && !socket.tls) ++plain_connections;
+  const std::optional<uid_t> user = limits.find_peer_users ? peer_user(socket.fd) : std::nullopt;
   auto stream = std::make_shared<Stream>(reactor, std::move(socket), peer.loopback());
   if (!make_room(client_network(peer.ip()))) return stream->close();
-  const auto connection = std::make_shared<HttpConnection>(*this, std::move(stream), peer.ip());
+  const auto connection = std::make_shared<HttpConnection>(*this, std::move(stream), peer.ip(), user);
   connections.insert(connection);
   connection->start();
   if (timer == 0) check_timeouts();

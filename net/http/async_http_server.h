@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -30,6 +31,7 @@ struct HttpMessage {
   bool tls = false;
   std::string peer_subject{};                // of the client's verified certificate; empty without one
   std::set<std::string> repeated_headers{};  // the lowercase names that occur in more than one line
+  std::optional<uint32_t> peer_user{};       // with HttpLimits::find_peer_users; see net/peer_user.h
 
   // Empty if the header is absent. `name` is in lowercase.
   std::string_view header(std::string_view name) const {
@@ -93,6 +95,7 @@ struct HttpLimits {
   // A client that closes its sending side, as `nc -N` does, normally gets its responses. With this option, it cancels
   // the request that the handler has. That is the only prompt sign that a browser has left.
   bool cancel_at_end_of_input = false;
+  bool find_peer_users = false;  // sets HttpMessage::peer_user
 };
 
 class AsyncHttpServer {

@@ -117,9 +117,10 @@ def test_servers_serve_when_systemctl_returns(host):
 def test_console_runs_on_request(host):
     host.run("systemctl", "start", "kz-ui")
     assert "127.0.0.1:8080" in listening(host)
-    assert "kept" in json.dumps(
-        json.loads(host.sh("curl --silent --fail http://localhost:8080/api/clusters/local/topics"))
-    )
+    topics = "curl --silent http://localhost:8080/api/clusters/local/topics"
+    assert json.loads(host.sh(topics))["error"]["code"] == "forbidden"
+    token = kzlib.wait_for("the link", lambda: re.search(r"\?token=(\w+)", host.journal("--unit=kz-ui")))[1]
+    assert "kept" in json.dumps(json.loads(host.sh(f"{topics} --fail --oauth2-bearer {token}")))
     host.run("systemctl", "stop", "kz-ui")
     assert host.unit("kz-ui")["Result"] == "success"
 

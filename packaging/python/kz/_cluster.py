@@ -119,6 +119,7 @@ class Cluster:
         with contextlib.ExitStack() as resources:
             ready = self._start(command, resources)
             self.api_url = ready["api_url"]
+            self._authorization = {"Authorization": f"Bearer {ready['api_token']}"}
             self.bootstrap_servers = ready["bootstrap_servers"]
             self.zookeeper = ready["zookeeper"]
             self.brokers = {s["id"]: f"{s['host']}:{s['port']}" for s in ready["servers"] if s["server"] == "broker"}
@@ -361,11 +362,10 @@ class Cluster:
         connection = http.client.HTTPConnection(url.netloc, timeout=self._timeout + _RESPONSE_GRACE_SECONDS)
         try:
             if body is None:
-                connection.request("GET", target)
+                connection.request("GET", target, headers=self._authorization)
             else:
-                connection.request(
-                    "POST", target, json.dumps(_without_none(body)), {"Content-Type": "application/json"}
-                )
+                headers = {"Content-Type": "application/json", **self._authorization}
+                connection.request("POST", target, json.dumps(_without_none(body)), headers)
             response = connection.getresponse()
             result = json.load(response)
         except (OSError, ValueError, http.client.HTTPException) as error:

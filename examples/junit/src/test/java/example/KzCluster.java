@@ -139,6 +139,7 @@ public final class KzCluster
 
   private String send(String operation, HttpRequest.Builder request) throws IOException, InterruptedException {
     request.uri(URI.create(field(start().ready, "api_url") + "/" + operation));
+    request.header("Authorization", "Bearer " + field(ready, "api_token"));
     var response = HTTP.send(request.build(), HttpResponse.BodyHandlers.ofString());
     if (response.statusCode() != 200) throw new IOException(operation + " failed: " + response.body());
     return response.body();
