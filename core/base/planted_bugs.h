@@ -24,6 +24,7 @@ struct PlantedBugs {
   bool keep_torn_batch = false;             // the part of a batch that a failed write stored stays in the segment
   bool follower_skips_flush = false;        // a follower ignores flush.messages
   bool judge_gaps_by_policy = false;        // recovery takes any gap in a log that is not compacted now for a lost tail
+  bool overlook_lost_logs = false;          // a replica without its disk counts as one that has an empty log
   bool elect_without_comparing = false;     // after an outage, the first ISR member leads whatever its log holds
 
   // ZooKeeper

@@ -16,6 +16,7 @@ bool has_more(const LogEnd& one, const LogEnd& other) {
 }  // namespace
 
 std::string log_end_text(const LogEnd& end) {
+  if (end.missing) return "no log";
   if (end.epoch < 0) return fmt::format("end offset {}", end.offset);
   return fmt::format("end offset {}, leader epoch {}", end.offset, end.epoch);
 }
@@ -62,7 +63,9 @@ BrokerLogReports read_log_reports(const OffsetForLeaderEpochResponse& response) 
                    .offset = p.end_offset,
                    .completeness = LogCompleteness::decode(p.complete_epoch),
                    .other_topic = p.other_topic,
-                   .has_gap = p.has_gap};
+                   .has_gap = p.has_gap,
+                   .missing = p.log_missing,
+                   .lost = p.log_lost};
         for (const auto& start : p.epoch_starts) end.epoch_starts.emplace_back(start.epoch, start.offset);
         out[{topic.topic, p.partition}] = std::move(end);
       } else if (p.error_code == ErrorCode::kNone || p.error_code == ErrorCode::kNotLeaderOrFollower) {

@@ -21,6 +21,8 @@ struct OffsetForLeaderEpochRequest;
 struct OffsetForLeaderEpochResponse;
 
 inline constexpr LeaderEpoch kLogEndQuery = -100;
+// The command that brings partitions back whose logs are lost. Brokers and tools name it in their advice.
+inline constexpr const char* kAcceptLostLogsCommand = "kz leader-election --election-type unclean --lost-partitions";
 
 struct LogEnd {
   LeaderEpoch epoch = -1;  // of the last record; -1 if there is none, or its format has no epochs
@@ -30,6 +32,8 @@ struct LogEnd {
   LogCompleteness completeness{};
   bool other_topic = false;  // the log has another topic id, and is reported as empty
   bool has_gap = false;      // see PartitionLog::gaps()
+  bool missing = false;      // the replica has no log, and is reported as empty
+  bool lost = false;         // it is missing, although it was in the ISR on a disk that is gone; see disk_evidence.h
   friend bool operator==(const LogEnd&, const LogEnd&) = default;
 };
 // Whether `log` has all records of `other`, apart from those that retention or compaction has removed.

@@ -2,9 +2,12 @@
  * A Promela model of restarts and elections for one partition (docs/internals/replication.md), for test_election.py.
  *
  * The properties compare kz with a ghost of the ISR that Apache Kafka would have after the same faults:
- *   Rule 1: If Apache has a leader, kz has one after at most one wait, or at once after a sole member's clean stop.
+ *   Rule 1: If Apache has a leader, kz has one after at most one wait.
  *   Rule 2: Every ISR member has the committed records that Apache keeps.
  *   Rule 3: No replica that returns within the wait has an acknowledged record that the new leader lacks.
+ *   Rule 4: A replica that has lost its disk leads only after an unclean election. If the whole ISR has lost its disks,
+ *           a replica that has a log leads after at most one wait.
+ * For the first three rules, a broker without a log counts as down until it gets one.
  * Where Apache's outcome depends on timing, its controller acts at the same moments as kz's, and sees the same order.
  * A BUG_ macro removes a rule of the protocol. A LIMIT_ macro admits a known exception. Each has a counterexample.
  *
@@ -28,6 +31,9 @@
 #ifndef BACKUPS
 #define BACKUPS 0 /* 1 if broker 0 can be restored from a backup */
 #endif
+#ifndef DISKS
+#define DISKS 0 /* the set of brokers that can lose their disks */
+#endif
 #define NONE 7
 #define BIT(b) (1 << (b))
 #define ALL (BIT(BROKERS) - 1)
@@ -41,13 +47,16 @@
 #define SUCCESSOR(set) (HAS(set, leader) -> leader : FIRST(set))
 #define RANK(b) (HAS(APACHE, b) -> 1 : 2 * logs[b]) /* Apache's brokers cannot report, and beat only an empty log */
 #define LEADS HAS(stayed, leader)
+#define ALL_REPORTED ((up | bare) == ALL)
+#define ISR_IS_LOST CONTAINS(bare, isr)
 
 /* ZooKeeper. */
 mtype = { not_begun, running, over };
 mtype wait = not_begun;
 byte leader = 0;
 byte isr = ALL;
-byte up = ALL;     /* is registered */
+byte up = ALL;     /* is registered, and has a log */
+byte bare;         /* is registered without a log */
 byte stayed = ALL; /* the ISR members whose registration is older than the last write of the state */
 
 /* The brokers. */
@@ -55,6 +64,7 @@ byte logs[BROKERS];
 byte written;  /* all records */
 byte recent;   /* the records of the last epoch that had a leader */
 byte complete; /* has led in that epoch and lost nothing since, according to its memory or its clean shutdown marker */
+byte missing;  /* has lost its disk, and has not created the log again */
 byte backup;
 bool backup_complete;
 
@@ -65,7 +75,6 @@ byte committed;
 byte kept;          /* the committed records that Apache keeps */
 byte acknowledged;  /* the committed records, except those that only a later leader committed */
 bool overdue;       /* a whole wait has passed while Apache had a leader */
-bool orderly;       /* the sole ISR member has stopped cleanly, and has lost nothing */
 
 hidden byte a, b, best, bases, members, candidates, scratch;
 
@@ -73,7 +82,7 @@ inline write_state(new_isr) { isr = new_isr; stayed = isr & up }
 
 inline elect(new_leader, new_isr) {
   leader = new_leader; write_state(new_isr);
-  wait = not_begun; recent = 0; complete = 0; backup_complete = false; overdue = false; orderly = false
+  wait = not_begun; recent = 0; complete = 0; backup_complete = false; overdue = false
 }
 
 /* Removes from `records` those that a broker of the set lacks. */
@@ -198,7 +207,7 @@ inline elect_or_wait(unclean) {
 #elif defined(BUG_IGNORE_MARKER)
   :: up == ALL || unclean || wait == over ->
 #else
-  :: HAS(complete, best) || up == ALL || unclean || wait == over || (isr & up & APACHE) != 0 ->
+  :: HAS(complete, best) || ALL_REPORTED || unclean || wait == over || (isr & up & APACHE) != 0 ->
 #endif
     check_rule_3(unclean);
     SELECT(members, b == best || (HAS(up & ~APACHE, b) && !HAS(APACHE, best) && logs[b] == logs[best]));
@@ -215,10 +224,16 @@ inline elect_or_wait(unclean) {
 #elif defined(BUG_WAIT_KEEPS_ONLY_THE_FIRST)
     candidates = bases;
 #endif
+#ifndef BUG_SUBSTITUTES_JOIN_THE_ISR
+    candidates = (ISR_IS_LOST -> isr : candidates);
+#endif
     write_state(candidates);
     wait = (wait == not_begun -> running : wait)
   fi
 }
+
+/* Apache's controller and an unclean election treat a missing log as an empty one. */
+inline create_logs(set) { up = up | set; missing = missing & ~(set); bare = bare & ~(set) }
 
 inline kz_controller(unclean) {
 #ifdef BUG_IGNORE_REGISTRATION_ORDER
@@ -235,7 +250,11 @@ inline kz_controller(unclean) {
   fi;
   assert(leader == NONE || CONTAINS(logs[leader], committed)); /* rule 3 */
   ghost(false, unclean);
+#ifdef BUG_NO_SUBSTITUTES
   members = ((isr & up) == 0 && unclean -> up : isr & up);
+#else
+  members = ((isr & up) == 0 && (unclean || ISR_IS_LOST) -> up : isr & up);
+#endif
 #ifdef BUG_MISSING_LOG_IS_A_VETO
   EACH(b) { members = members & (logs[b] == 0 && written != 0 -> ~BIT(b) : ALL) }
 #endif
@@ -243,7 +262,9 @@ inline kz_controller(unclean) {
   :: leader == NONE && members != 0 -> compare_logs(); elect_or_wait(unclean)
   :: else
   fi;
-  assert(leader != NONE || serving == 0 || !(overdue || orderly || unclean || up == ALL)) /* rule 1 */
+  assert(leader != NONE || serving == 0 || !(overdue || unclean || ALL_REPORTED)); /* rule 1 */
+  assert(leader != NONE || !ISR_IS_LOST || up == 0 || !(wait == over || ALL_REPORTED)); /* rule 4 */
+  assert(!HAS(missing & up, leader)) /* rule 4 */
 }
 
 /* Apache's controller does not see that a broker has restarted. It keeps the last member, and drops the deadline. */
@@ -259,7 +280,6 @@ inline apache_controller(unclean) {
 }
 
 inline stop() {
-  orderly = (orderly || (LEADS && isr == BIT(me))) && (complete & isr) != 0;
   up = up & ~BIT(me); stayed = stayed & up; serving = serving & up
 }
 
@@ -269,7 +289,6 @@ inline lose(new_log) {
 #ifndef BUG_MARKER_HAS_NO_END_OFFSET
   complete = complete & ~BIT(me);
 #endif
-  orderly = orderly && !HAS(isr, me);
   scratch = 0;
   EACH(b) { scratch = scratch | (HAS(apache_isr, b) -> logs[b] : 0) }
   kept = kept & scratch
@@ -278,6 +297,7 @@ inline lose(new_log) {
 active [BROKERS] proctype Broker() {
   do
   /* LeaderAndIsr; a write; a fetch, which truncates and copies one record; changes of the ISR; a preferred election. */
+  :: d_step { LEADS && HAS(bare & ~isr, me) -> create_logs(BIT(me)) }
   :: d_step { LEADS && leader == me && !HAS(APACHE, me) -> complete = BIT(me) }
   :: d_step {
       LEADS && leader == me && written < BIT(RECORDS) - 1 ->
@@ -293,12 +313,13 @@ active [BROKERS] proctype Broker() {
 
   /* A controller acts, with or without an unclean election. It can be a broker that has no replica. */
   :: d_step { kz_controller(false); check_rule_2() }
-  :: d_step { kz_controller(true); check_rule_2() }
-  :: d_step { APACHE != 0 -> apache_controller(false); check_rule_2() }
-  :: d_step { APACHE != 0 -> apache_controller(true); check_rule_2() }
+  :: d_step { create_logs(bare); kz_controller(true); check_rule_2() }
+  :: d_step { APACHE != 0 -> create_logs(bare); apache_controller(false); check_rule_2() }
+  :: d_step { APACHE != 0 -> create_logs(bare); apache_controller(true); check_rule_2() }
   :: d_step { wait == running -> wait = over; overdue = serving != 0 }
 
-  /* A clean stop; a crash; the loss of the last record (an empty disk has lost all); a backup; its restore. */
+  /* A clean stop; a crash; the loss of the last record; the loss of the disk; a backup; its restore. */
+  :: d_step { HAS(bare, me) -> bare = bare & ~BIT(me) }
   :: d_step { HAS(up, me) -> stop() }
   :: d_step { HAS(up, me) -> complete = complete & ~BIT(me); stop() }
   :: d_step {
@@ -306,6 +327,7 @@ active [BROKERS] proctype Broker() {
       for (b : 0 .. RECORDS - 1) { a = (HAS(logs[me], b) -> b : a) }
       lose(logs[me] & ~BIT(a))
     }
+  :: d_step { HAS(DISKS & ~up & ~missing, me) -> lose(0); missing = missing | BIT(me) }
   :: d_step { HAS(BACKUPS & ~up, me) -> backup = logs[me]; backup_complete = HAS(complete, me) }
   :: d_step {
       HAS(BACKUPS & ~up, me) -> lose(backup);
@@ -346,7 +368,11 @@ active [BROKERS] proctype Broker() {
 #else
       !HAS(up, me) && !(HAS(isr, me) && stayed != 0 && (leader != NONE || wait != not_begun)) ->
 #endif
+#ifdef BUG_LOST_LOG_IS_EMPTY
       up = up | BIT(me)
+#else
+      bare = bare | (missing & BIT(me)); up = up | (BIT(me) & ~missing)
+#endif
     }
   od
 }

@@ -8,22 +8,28 @@ import subprocess
 import pytest
 
 MODEL = pathlib.Path(__file__).with_name("election.pml")
-# APACHE and BACKUPS are sets of brokers, as bit masks.
+# APACHE, BACKUPS and DISKS are sets of brokers, as bit masks.
 KZ = {"BROKERS": 3, "RECORDS": 2}
 MIXED = KZ | {"APACHE": 0b010}
 RESTORED = {"BROKERS": 2, "RECORDS": 2, "BACKUPS": 0b001}
-QUICK = [KZ, RESTORED, *(pytest.param(bounds, marks=pytest.mark.slow) for bounds in (MIXED, KZ | {"APACHE": 0b011}))]
+EMPTIED = KZ | {"DISKS": 0b011}
+SLOW = MIXED, KZ | {"APACHE": 0b011}, EMPTIED
+QUICK = [KZ, RESTORED, *(pytest.param(bounds, marks=pytest.mark.slow) for bounds in SLOW)]
 FULL = [
     *({"BROKERS": 3, "RECORDS": 3, "APACHE": apache} for apache in (0b000, 0b010, 0b011)),
     *({"BROKERS": 3, "RECORDS": 2, "BACKUPS": 0b001, "APACHE": apache} for apache in (0b000, 0b010)),
+    {"BROKERS": 3, "RECORDS": 2, "DISKS": 0b111},
     {"BROKERS": 2, "RECORDS": 4, "BACKUPS": 0b001},
 ]
 # These are among QUICK, so that the macro is the cause of the counterexample. The default is KZ.
 BOUNDS_OF_MACRO = {
     "BUG_EMPTY_LOG_BEATS_APACHE": MIXED,
+    "BUG_LOST_LOG_IS_EMPTY": EMPTIED,
     "BUG_MARKER_HAS_NO_EPOCH": RESTORED,
     "BUG_NO_FENCE": MIXED,
     "BUG_NO_FENCE_DURING_THE_WAIT": MIXED,
+    "BUG_NO_SUBSTITUTES": EMPTIED,
+    "BUG_SUBSTITUTES_JOIN_THE_ISR": EMPTIED,
     "BUG_UNCLEAN_ELECTION_IGNORES_APACHE": MIXED,
 }
 

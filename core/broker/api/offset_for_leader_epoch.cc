@@ -23,6 +23,8 @@ KafkaResult<void> find_epoch_end(const ReplicaManager& replicas, const std::stri
     out.complete_epoch = end.completeness.encode();
     out.other_topic = end.other_topic;
     out.has_gap = end.has_gap;
+    out.log_missing = end.missing;
+    out.log_lost = end.lost;
     return {};
   }
 

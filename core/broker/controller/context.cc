@@ -46,7 +46,7 @@ bool ControllerContext::online_since_last_write(BrokerId broker, const TopicPart
 bool ControllerContext::stayed_up(BrokerId broker, const TopicPartition& tp) const {
   const Partition* p = partition(tp);
   if (!p || !p->leadership) return false;
-  if (p->assignment.replicas.size() == 1) return replica_online(broker, tp);
+  if (p->assignment.replicas.size() == 1 && p->leadership->lost.empty()) return replica_online(broker, tp);
   return p->leadership->leader != kNoLeader && online_since_last_write(broker, tp, *p);
 }
 

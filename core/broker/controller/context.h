@@ -70,7 +70,8 @@ class ControllerContext {
   // Whether the broker is live and not shutting down, and the replica is not in an offline log directory.
   bool replica_online(BrokerId broker, const TopicPartition& tp) const;
   // Whether the partition has a leader, and the replica has been online since the state was written. Such an ISR member
-  // has every committed record. A single replica has nothing to be compared with, and only needs to be online.
+  // has every committed record. A single replica has nothing to be compared with, and only needs to be online, unless
+  // it has started without its log.
   bool stayed_up(BrokerId broker, const TopicPartition& tp) const;
   // Whether the partition waits for replicas after an outage, and the replica has been online since the state was
   // written. Such an ISR member still has the log that made it a candidate.

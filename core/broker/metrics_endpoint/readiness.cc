@@ -31,6 +31,8 @@ std::vector<std::string> readiness_problems(const Broker& broker, const ClusterM
     for (const auto& [number, p] : topic->partitions) {
       if (std::ranges::find(p.replicas, broker.id()) == p.replicas.end()) continue;
       const auto partition = broker.replicas().find(name, number);
+      // A partition without a log may wait for other brokers, which an orchestrator starts only when this one is ready.
+      if (!partition && broker.replicas().absent_logs().report({name, number})) continue;
       if (!partition) {
         unloaded.add(name, number);
       } else if (partition->log().offline()) {

@@ -29,6 +29,7 @@ zkdata::PartitionStateNode with_leader(const ElectionInput& input, BrokerId lead
   ++next.leader_epoch;
   next.isr = std::move(isr);
   next.wait_until_ms.reset();
+  if (leader != kNoLeader) next.lost.clear();
   return next;
 }
 
@@ -57,9 +58,15 @@ bool has_log_of_other_topic(const ElectionInput& input, BrokerId id) {
   return log != nullptr && log->other_topic;
 }
 
+bool has_lost_log(const ElectionInput& input, BrokerId id) {
+  const kafka::LogEnd* log = reported_log(input, id);
+  return log != nullptr && log->lost;
+}
+
 // Returns the replicas that have responded and could lead, in the order of the assignment.
 std::vector<BrokerId> electable_replicas(const ElectionInput& input) {
   return ids_where(input.replicas, [&](const ElectionReplica& r) {
+    if (has_lost_log(input, r.id) && !input.unclean_allowed) return false;
     return r.online && input.reports.contains(r.id) && !has_log_of_other_topic(input, r.id);
   });
 }
@@ -75,13 +82,28 @@ bool lacks_reports(const ElectionInput& input) {
 }
 
 // Returns the ISR members that have responded. A log with another topic id may be the best one, if it is ZooKeeper that
-// has the wrong id (KAFKA-14190). Its replica therefore counts as absent, and not as empty.
+// has the wrong id (KAFKA-14190). Its replica therefore counts as absent, and not as empty. So does one that has lost
+// its log.
 Replicas responding_members(const ElectionInput& input) {
   Replicas members = input.replicas;
   std::erase_if(members, [&](const ElectionReplica& r) {
-    return !in_isr(input, r.id) || !input.reports.contains(r.id) || has_log_of_other_topic(input, r.id);
+    return !in_isr(input, r.id) || !input.reports.contains(r.id) || has_log_of_other_topic(input, r.id) ||
+           has_lost_log(input, r.id);
   });
   return members;
+}
+
+// If every ISR member has lost its log, returns the other replicas that have one. No better log can return.
+Replicas substitutes_for_lost_isr(const ElectionInput& input) {
+  const std::vector<BrokerId>& isr = input.current.isr;
+  if (isr.empty() || !std::ranges::all_of(isr, [&](BrokerId id) { return has_lost_log(input, id); })) return {};
+  const std::vector<BrokerId> electable = electable_replicas(input);
+  Replicas substitutes = input.replicas;
+  std::erase_if(substitutes, [&](const ElectionReplica& r) {
+    const kafka::LogEnd* log = reported_log(input, r.id);
+    return std::ranges::count(electable, r.id) == 0 || (log != nullptr && log->missing);
+  });
+  return substitutes;
 }
 
 // The epoch of the last leader. Removing that leader has taken one more epoch.
@@ -161,12 +183,11 @@ int64_t end_of_wait(const ElectionInput& input, const Replicas& members) {
   return ran_out_unattended ? full_wait_ms : std::min(full_wait_ms, *stored_ms);
 }
 
-// Stores the candidates as the ISR. A successor of this controller, kz's or Apache's, then elects no worse log.
-ElectionResult wait_for_replicas(const ElectionInput& input, const Replicas& members,
-                                 std::vector<BrokerId> candidates) {
+// `members` are the replicas whose return has begun the wait.
+ElectionResult wait_for_replicas(const ElectionInput& input, const Replicas& members, std::vector<BrokerId> isr) {
   zkdata::PartitionStateNode next = input.current;
-  std::ranges::sort(candidates);
-  next.isr = std::move(candidates);
+  std::ranges::sort(isr);
+  next.isr = std::move(isr);
   next.wait_until_ms = end_of_wait(input, members);
 
   // If all members have restarted, even an unchanged state is written, because the write makes them count as waiting.
@@ -184,21 +205,14 @@ enum class Row : uint8_t {
   kAllReported,
   kUncleanAllowed,
   kMemberCannotReport,
-  kSoleMemberStoppedCleanly,
   kWaitIsOver,
   kWait,
 };
 
-// If all brokers stop at once, the last one may stop before it learns that it was elected. Its log is then complete,
-// but does not name the last epoch. A log that was restored from a backup looks the same. An operator who has chosen a
-// wait without a limit prefers safety, and so gets the wait.
-bool sole_member_stopped_cleanly(const ElectionInput& input, const Replicas& members) {
-  if (input.current.wait_until_ms || input.wait_ms < 0 || input.current.isr.size() != 1) return false;
-  return reported_log(input, members.front().id)->completeness.is_complete();
-}
-
 Row first_matching_row(const ElectionInput& input, const Replicas& members, const std::vector<BrokerId>& candidates) {
-  const auto cannot_report = [&](const ElectionReplica& r) { return reported_log(input, r.id) == nullptr; };
+  const auto cannot_report = [&](const ElectionReplica& r) {
+    return in_isr(input, r.id) && reported_log(input, r.id) == nullptr;
+  };
   // A replica that has started while the others were being asked may make an unclean election unnecessary.
   const bool all_asked = std::ranges::all_of(
       input.replicas, [&](const ElectionReplica& r) { return !r.online || r.asked || input.reports.contains(r.id); });
@@ -209,7 +223,6 @@ Row first_matching_row(const ElectionInput& input, const Replicas& members, cons
   if (input.reports.size() >= input.replicas.size()) return Row::kAllReported;
   if (input.unclean_allowed) return Row::kUncleanAllowed;
   if (std::ranges::any_of(members, cannot_report)) return Row::kMemberCannotReport;
-  if (sole_member_stopped_cleanly(input, members)) return Row::kSoleMemberStoppedCleanly;
   if (input.asked_ms >= end_of_wait(input, members)) return Row::kWaitIsOver;
   return Row::kWait;
 }
@@ -218,8 +231,10 @@ Row first_matching_row(const ElectionInput& input, const Replicas& members, cons
 // best candidate. `planted_bugs` are deliberate faults, which only tests turn on to prove that they detect them.
 ElectionResult elect_by_reports(const ElectionInput& input) {
   KZ_ASSERT(input.current.leader == kNoLeader);
-  const Replicas members = responding_members(input);
-  const std::vector<BrokerId> candidates = safe_candidates(input, members);
+  const Replicas substitutes = substitutes_for_lost_isr(input);
+  const Replicas members = substitutes.empty() ? responding_members(input) : substitutes;
+  const std::vector<BrokerId> candidates =
+      substitutes.empty() ? safe_candidates(input, members) : ids_where(substitutes, [](const auto&) { return true; });
   const bool unclean = members.empty();
 
   const Row row = first_matching_row(input, members, candidates);
@@ -231,11 +246,12 @@ ElectionResult elect_by_reports(const ElectionInput& input) {
       return {.needs_reports = lacks_reports(input)};
     case Row::kWait:
       if (planted_bugs.elect_without_comparing) break;
-      return wait_for_replicas(input, members, candidates);
+      // With the candidates as the ISR, a successor of this controller, kz's or Apache's, elects no worse log. A
+      // substitute stays outside, because it would rule out a better log that does not extend its own.
+      return wait_for_replicas(input, members, substitutes.empty() ? candidates : input.current.isr);
     case Row::kAllReported:
     case Row::kUncleanAllowed:
     case Row::kMemberCannotReport:
-    case Row::kSoleMemberStoppedCleanly:
     case Row::kWaitIsOver:
       break;
   }
@@ -269,7 +285,7 @@ ElectionResult elect_leader(ElectionKind kind, const ElectionInput& input) {
   const Replicas& replicas = input.replicas;
   // A replica has "stayed up" if the partition has a leader, and the replica is online and its broker has not
   // registered again since the state znode was written. Such an ISR member cannot have lost records in a restart, so it
-  // has every committed one. The only replica of a partition counts as having stayed up whenever it is online.
+  // has every committed one. The only replica of a partition counts as having stayed up unless it has lost its log.
   const std::vector<BrokerId> eligible =
       ids_where(replicas, [&](const auto& r) { return r.stayed_up && in_isr(input, r.id); });
   const auto is_eligible = [&](BrokerId id) { return std::ranges::count(eligible, id) > 0; };

@@ -45,7 +45,8 @@ struct ElectionResult {
 //
 // If there is none, any replica may have lost records. An election of the kind kOffline then removes the leader, so
 // that no log grows, and decides by the replicas' reports. The terms:
-// - A "member" is an ISR member that has reported.
+// - A "member" is an ISR member that has reported, and has not lost its log. If all of them have lost their logs, the
+//   other replicas that have one take their place as "substitutes", and each of those is a candidate.
 // - The "bases" are the members that Apache's controller would rely on: those that have been waiting, or else the one
 //   that returned first.
 // - The "candidates" are the bases, and the replicas that have all records of a base. No candidate therefore lacks a
@@ -63,7 +64,6 @@ struct ElectionResult {
 //   kAllReported                every replica has reported                              the best candidate leads
 //   kUncleanAllowed             unclean elections are allowed                           the best candidate leads
 //   kMemberCannotReport         a member is on Apache's broker                          the best candidate leads
-//   kSoleMemberStoppedCleanly   the ISR is one complete log, before a bounded wait      the best candidate leads
 //   kWaitIsOver                 the replicas were asked after the end of the wait       the best candidate leads
 //   kWait                       otherwise                                               the candidates become the ISR
 //

@@ -22,6 +22,8 @@ bool lists_broker(const ZkResult& ids, BrokerId id) {
   return std::ranges::find(ids.children, std::to_string(id)) != ids.children.end();
 }
 
+std::optional<std::string> data_of(const ZkResult& read) { return read.ok() ? std::optional(read.data) : std::nullopt; }
+
 // The highest leader epoch that the replica has seen. Without topic ids, it may be that of a deleted topic.
 LeaderEpoch epoch_of(const std::shared_ptr<PartitionLog>& log) {
   constexpr LeaderEpoch kPlausibleMax = 1'000'000'000;  // a higher one is corrupt, and would make the state invalid
@@ -94,7 +96,13 @@ Task<> RestartFence::run_steps(Duration wait_max, std::move_only_function<void(F
   TimePoint next_report = executor_.now().mono + ms(1000);
 
   co_await skip_used_producer_ids(self_, logs_, zk_, log_);
-  Fallible<void> step = co_await find_replicas();
+  ZkRequest read_ids = ZkRequest::get(zkpath::log_dir_ids(self_));
+  ZkResult stored_ids = co_await zk_send(zk_, std::move(read_ids));
+  lost_.clear();
+  read_everything_ = true;
+  lost_directory_ = has_lost_directory(disks_, data_of(stored_ids));
+  Fallible<void> step = check_read(stored_ids);
+  if (step) step = co_await find_replicas();
 
   // Poll the partition states until none is pending. After the deadline, resolve_pending() no longer waits for a
   // controller.
@@ -120,13 +128,26 @@ Task<> RestartFence::run_steps(Duration wait_max, std::move_only_function<void(F
         "partitions, such as {}",
         epoch_raised_.size(), epoch_raised_.begin()->text());
   }
+  if (step && read_everything_) co_await store_directory_ids(std::move(stored_ids));
   done(std::move(step));
 }
 
+// After a failure, the next start sees the same evidence again.
+Task<> RestartFence::store_directory_ids(ZkResult stored) {
+  const std::string path = zkpath::log_dir_ids(self_);
+  const std::string ids = directory_ids_to_store(disks_, data_of(stored));
+  if (ids == stored.data) co_return;
+  ZkRequest write = stored.ok() ? ZkRequest::set(path, ids) : ZkRequest::create(path, ids);
+  const ZkResult written = co_await zk_send(zk_, std::move(write));
+  if (!written.ok()) log_.warn("Cannot update {}: ZooKeeper returned {}", path, zk_code_name(written.code));
+}
+
 // An unreadable znode affects only its own topic, as in the controller.
-Fallible<void> RestartFence::check_read(const ZkResult& result) const {
+Fallible<void> RestartFence::check_read(const ZkResult& result) {
   if (session_ended(result)) return failure(read_failure(result));
-  if (read_failed(result)) log_.warn("Cannot check whether this broker is still in sync: {}", read_failure(result));
+  if (!read_failed(result)) return {};
+  read_everything_ = false;
+  log_.warn("Cannot check whether this broker is still in sync: {}", read_failure(result));
   return {};
 }
 
@@ -157,18 +178,21 @@ Task<Fallible<void>> RestartFence::find_replicas() {
       if (std::ranges::find(replicas, self_) == replicas.end()) continue;
       const TopicPartition tp{std::string(zkpath::base_name(result.path)), partition};
       Replica replica{.log = logs_.find(tp), .replicated = replicas.size() > 1};
+      replica.missing = replica.log == nullptr;
+      if (planted_bugs.overlook_lost_logs) replica.missing = false;
       // A log with another topic id belongs to a different topic of the same name, so its epochs say nothing about this
       // one.
       if (replica.log && is_other_topic(replica.log->topic_id(), topic->topic_id)) replica.log = nullptr;
 
-      // A partition with one replica has no ISR to wait for. It matters only if its leader epoch may have to be raised.
-      if (replica.replicated || epoch_of(replica.log) > 0) pending_[tp] = std::move(replica);
+      // A partition with one replica has no ISR to wait for. It matters only if its log may be lost, or its leader
+      // epoch may have to be raised.
+      if (replica.replicated || replica.missing || epoch_of(replica.log) > 0) pending_[tp] = std::move(replica);
     }
   }
   co_return Fallible<void>();
 }
 
-// Reads the pending states once. Partitions that must wait, or whose epoch is raised, stay pending.
+// Reads the pending states once. Partitions that must wait, or whose state is written, stay pending.
 Task<Fallible<void>> RestartFence::resolve_pending(bool may_wait) {
   std::vector<TopicPartition> partitions;
   std::vector<ZkRequest> reads;
@@ -188,6 +212,10 @@ Task<Fallible<void>> RestartFence::resolve_pending(bool may_wait) {
 
   std::vector<TopicPartition> written;
   std::vector<ZkRequest> writes;
+  const auto write_state = [&](const TopicPartition& tp, const zkdata::PartitionStateNode& state) {
+    written.push_back(tp);
+    writes.push_back(ZkRequest::set(zkpath::state(tp), zkdata::encode_partition_state(state), state.partition_epoch));
+  };
   for (size_t i = 0; i < partitions.size(); ++i) {
     const TopicPartition& tp = partitions[i];
     KZ_CO_RETURN_IF_ERROR(check_read(states[i]));
@@ -208,9 +236,7 @@ Task<Fallible<void>> RestartFence::resolve_pending(bool may_wait) {
       // lossy_epoch tells the followers that what they truncate may have been acknowledged.
       state->lossy_epoch = state->leader_epoch = seen + 2;
       if (replica.replicated && !other_leads) state->leader = kNoLeader;
-      written.push_back(tp);
-      writes.push_back(
-          ZkRequest::set(zkpath::state(tp), zkdata::encode_partition_state(*state), state->partition_epoch));
+      write_state(tp, *state);
       continue;
     }
 
@@ -223,6 +249,20 @@ Task<Fallible<void>> RestartFence::resolve_pending(bool may_wait) {
     const bool unnoticed = (state->leader != kNoLeader || others_wait) && std::ranges::count(state->isr, self_) > 0;
     if (replica.replicated && unnoticed && may_wait && !ids.children.empty()) continue;
 
+    // A lost log is recorded only now, because the write makes the members that have restarted so far look as if they
+    // had stayed up or been waiting. For the same reason, it ends the wait and the term of a leader that is gone.
+    if (replica.missing && std::ranges::count(state->isr, self_) > 0) {
+      if (std::ranges::count(state->lost, self_) > 0) {
+        lost_.insert(tp);
+      } else if (lost_directory_ || disks_.checkpointed.contains(tp)) {
+        state->lost.push_back(self_);
+        state->wait_until_ms.reset();
+        if (!other_leads && std::exchange(state->leader, kNoLeader) != kNoLeader) ++state->leader_epoch;
+        write_state(tp, *state);
+        continue;
+      }
+    }
+
     // The partition is settled. Unless another broker leads it, an election follows. Apache's controller does not say
     // whether the leader that it elects may lack records, so the log must assume that whatever it truncates was
     // acknowledged. It then keeps those records for the operator and raises an alert (set_aside.h).
@@ -233,13 +273,15 @@ Task<Fallible<void>> RestartFence::resolve_pending(bool may_wait) {
   const std::vector<ZkResult> results = co_await zk_send(zk_, std::move(writes));
   for (size_t i = 0; i < results.size(); ++i) {
     // After a conflicting write or a deletion, the partition is still pending, and the next call reads it again.
+    const bool missing = pending_.at(written[i]).missing;
     if (results[i].ok()) {
-      epoch_raised_.insert(written[i]);
+      if (!missing) epoch_raised_.insert(written[i]);
     } else if (results[i].code != ZkCode::kBadVersion && results[i].code != ZkCode::kNoNode) {
       co_return failure(fmt::format(
-          "Cannot raise the leader epoch in {} above that of the log: ZooKeeper returned {}. Check the znode's ACL, or "
-          "start the broker again if its session expired",
-          zkpath::state(written[i]), zk_code_name(results[i].code)));
+          "Cannot {} in {}{}: ZooKeeper returned {}. Check the znode's ACL, or start the broker again if its session "
+          "expired",
+          missing ? "record the loss of the log" : "raise the leader epoch", zkpath::state(written[i]),
+          missing ? "" : " above that of the log", zk_code_name(results[i].code)));
     }
   }
   co_return Fallible<void>();

@@ -74,6 +74,7 @@ KafkaResult<kafka::LogEnd> ReplicaManager::log_end(std::string_view topic, int32
   // A log with another topic id has the same name, but its records do not belong to this topic.
   const bool other_topic = log && metadata->topic(topic) && is_other_topic(log->topic_id(), metadata->topic(topic)->id);
   if (other_topic) return kafka::LogEnd{.other_topic = true};
+  if (const auto absent = absent_logs_.report({std::string(topic), partition}); absent && !log) return *absent;
   if (!log || !find(topic, partition)) return std::unexpected(ErrorCode::kReplicaNotAvailable);
   if (log->offline()) return std::unexpected(ErrorCode::kKafkaStorageError);
 
@@ -170,29 +171,16 @@ void ReplicaManager::log_rejected(const LeaderAndIsrUpdate& update, const Leader
   }
 }
 
-// A missing log means data loss unless another broker leads the partition. Partitions without a leader are included:
-// after a restart, that is the first state reported for a partition whose only replica is on this broker.
 void ReplicaManager::log_lost(const std::vector<const LeaderAndIsrPartition*>& lost) const {
-  const LeaderAndIsrPartition* first = nullptr;
-  size_t unreplicated = 0;
-  for (const LeaderAndIsrPartition* requested : lost) {
-    if (requested->leader >= 0 && requested->leader != self_) continue;
-    if (unreplicated++ == 0) first = requested;
+  const auto leads = [this](const LeaderAndIsrPartition* requested) { return requested->leader == self_; };
+  const auto led = static_cast<size_t>(std::ranges::count_if(lost, leads));
+  if (led > 0) {
+    log_.warn("This broker leads {} partitions whose logs it has lost (first: {}). They start empty", led,
+              (*std::ranges::find_if(lost, leads))->tp.text());
   }
-
-  if (unreplicated > 0) {
-    std::vector<std::string> searched;
-    for (const LogStore::DirInfo& d : store_.directories()) searched.push_back(d.path);
-    log_.warn(
-        "The logs of {} partitions that no other broker leads (first: {}-{}) were not found in the log directories "
-        "({}) and were created empty. If a directory was removed from log.dirs, emptied or not mounted, stop this "
-        "broker and restore the directory before new records are written",
-        unreplicated, first->tp.topic, first->tp.partition, fmt::join(searched, ", "));
-  }
-
-  if (lost.size() > unreplicated) {
+  if (lost.size() > led) {
     log_.info("The logs of {} partitions were not found in the log directories; replicating them from their leaders",
-              lost.size() - unreplicated);
+              lost.size() - led);
   }
 }
 
@@ -204,6 +192,10 @@ bool is_new_replica(const LeaderAndIsrPartition& requested, BrokerId self) {
   const bool may_have_records =
       requested.leader_epoch > 0 && (requested.leader < 0 || std::ranges::count(requested.isr, self) > 0);
   return requested.is_new && !may_have_records;
+}
+
+bool all_online(const LogStore& store) {
+  return std::ranges::none_of(store.directories(), &LogStore::DirInfo::offline);
 }
 
 // Records in the log what a follower of this leader may assume about its own records.
@@ -281,10 +273,16 @@ ErrorCode ReplicaManager::apply_one(const LeaderAndIsrPartition& requested, Lead
   } else {
     // The name becomes a directory name: "../x" would escape log.dirs, and a failed mkdir takes the directory offline.
     if (!valid_topic_name(requested.tp.topic)) return ErrorCode::kInvalidTopicException;
-    const bool missing = !requested.is_new && store_.find(requested.tp) == nullptr;
+    const bool missing = store_.find(requested.tp) == nullptr;
+    // While a directory is offline, the log may be there, and open_log() fails.
+    if (missing && requested.leader < 0 && all_online(store_) && absent_logs_.defer(requested.tp))
+      return ErrorCode::kNone;
     auto log = open_log(requested);
+    if (!log && missing) absent_logs_.creation_failed(requested.tp);
     if (!log) return log.error();
-    if (missing) lost.push_back(&requested);
+    const bool copies = missing && !requested.is_new && requested.leader != self_;
+    if (copies || absent_logs_.is_lost(requested.tp)) lost.push_back(&requested);
+    absent_logs_.forget(requested.tp);
     partition =
         std::make_shared<Partition>(self_, requested.tp, std::move(*log), lag_max_, traffic_of(requested.tp.topic));
   }
@@ -353,11 +351,11 @@ LeadershipResult ReplicaManager::stop_replicas(const StopReplicaUpdate& update, 
   for (size_t i = 0; i < update.partitions.size(); ++i) {
     auto& [tp, code] = result.partitions[i];
     if (code != ErrorCode::kNone || !update.partitions[i].delete_partition) continue;
+    absent_logs_.forget(tp);
     const Status removed = store_.remove(tp);
     if (removed) continue;
     // As in Apache Kafka, a log that is not found may be in a directory that is offline.
-    const bool absent = removed.error().code == Errc::kNotFound &&
-                        std::ranges::none_of(store_.directories(), &LogStore::DirInfo::offline);
+    const bool absent = removed.error().code == Errc::kNotFound && all_online(store_);
     if (!absent) code = ErrorCode::kKafkaStorageError;
   }
 

@@ -17,6 +17,7 @@
 #include "core/base/guarded.h"
 #include "core/base/log.h"
 #include "core/broker/metadata_image.h"
+#include "core/broker/replica/absent_logs.h"
 #include "core/broker/replica/leadership.h"
 #include "core/broker/replica/partition.h"
 #include "core/broker/replica/replication_quota.h"
@@ -133,6 +134,8 @@ class ReplicaManager {
   ReplicationQuota& leader_quota() { return leader_quota_; }
   ReplicationQuota& follower_quota() { return follower_quota_; }
   SuspectedLeaders& suspected_leaders() { return lost_leaders_; }
+  AbsentLogs& absent_logs() { return absent_logs_; }
+  const AbsentLogs& absent_logs() const { return absent_logs_; }
   // Quota for moves between log directories.
   ReplicationQuota& alter_log_dirs_quota() { return alter_log_dirs_quota_; }
   LogStore& store() const { return store_; }
@@ -155,7 +158,7 @@ class ReplicaManager {
   };
   static constexpr size_t kShards = 16;
   Shard& shard(std::string_view topic) const { return shards_[Hash{}(topic) % kShards]; }
-  // Adds the partition to `lost` if it is not new but no log directory has its log.
+  // Adds the partition to `lost` if it creates a log in place of one that this broker should have had.
   kafka::ErrorCode apply_one(const LeaderAndIsrPartition& requested, LeadershipChange& change,
                              std::vector<const LeaderAndIsrPartition*>& lost);
   KafkaResult<std::shared_ptr<PartitionLog>> open_log(const LeaderAndIsrPartition& requested);
@@ -173,6 +176,7 @@ class ReplicaManager {
   ReplicationQuota leader_quota_;
   ReplicationQuota follower_quota_;
   SuspectedLeaders lost_leaders_;
+  AbsentLogs absent_logs_;
   ReplicationQuota alter_log_dirs_quota_;
   mutable std::array<Shard, kShards> shards_;
   Guarded<MetadataImagePtr> image_;

@@ -67,6 +67,8 @@ struct OffsetForLeaderEpochResponse {
     int32_t complete_epoch = -2;
     bool other_topic = false;
     bool has_gap = false;
+    bool log_missing = false;
+    bool log_lost = false;
     int64_t election_wait_ms = -1;  // from the controller: the rest of its wait for replicas; INT64_MAX if unlimited
 
     static constexpr void fields(auto&& visit, auto& m) {
@@ -81,6 +83,8 @@ struct OffsetForLeaderEpochResponse {
       visit(10002, m.other_topic, "KzOtherTopic", since(4).ignorable());
       visit(10003, m.has_gap, "KzHasGap", since(4).ignorable());
       visit(10004, m.election_wait_ms, "KzElectionWaitMs", since(4).ignorable());
+      visit(10005, m.log_missing, "KzLogMissing", since(4).ignorable());
+      visit(10006, m.log_lost, "KzLogLost", since(4).ignorable());
     }
   };
 

@@ -15,6 +15,7 @@ const std::vector<std::string>& persistent() {
 
 std::string broker(BrokerId id) { return std::string(kBrokerIds) + "/" + std::to_string(id); }
 std::string retired_broker(BrokerId id) { return std::string(kBrokerSeqId) + "/kz-retired-" + std::to_string(id); }
+std::string log_dir_ids(BrokerId id) { return std::string(kBrokerSeqId) + "/kz-log-dirs-" + std::to_string(id); }
 std::string topic(std::string_view name) { return std::string(kTopics) + "/" + std::string(name); }
 std::string partitions(std::string_view name) { return topic(name) + "/partitions"; }
 std::string partition(std::string_view name, int32_t index) { return partitions(name) + "/" + std::to_string(index); }

@@ -38,6 +38,8 @@ std::string broker(BrokerId id);
 // kz only: while this znode exists, no broker of kz registers with this id. Apache Kafka never lists the children of
 // its parent.
 std::string retired_broker(BrokerId id);
+// kz only: the ids of the broker's log directories; see disk_evidence.h. It has the same parent.
+std::string log_dir_ids(BrokerId id);
 std::string topic(std::string_view name);
 std::string partitions(std::string_view topic);
 std::string partition(std::string_view topic, int32_t partition);

@@ -181,6 +181,7 @@ std::string encode_partition_state(const PartitionStateNode& node) {
   if (node.recovering) out["leader_recovery_state"] = 1;
   if (node.wait_until_ms) out["kz_wait_until_ms"] = *node.wait_until_ms;
   if (node.lossy_epoch >= 0) out["kz_lossy_epoch"] = node.lossy_epoch;
+  if (!node.lost.empty()) out["kz_lost"] = broker_array(node.lost);
   return dump(out);
 }
 
@@ -203,6 +204,7 @@ Result<PartitionStateNode> decode_partition_state(std::string_view data, int32_t
   out.isr = std::move(*brokers);
   out.recovering = json_number(object, "leader_recovery_state").value_or(0) == 1;
   out.partition_epoch = zk_version;
+  if (const json::value* lost = json_member(object, "kz_lost")) out.lost = broker_list(*lost).value_or(out.lost);
   if (out.leader == kNoLeader) out.wait_until_ms = json_number(object, "kz_wait_until_ms");
   out.lossy_epoch = json_int32(object, "kz_lossy_epoch").value_or(-1);
   return out;

@@ -63,11 +63,13 @@ struct PartitionStateNode {
   int32_t controller_epoch = 0;
   bool recovering = false;       // leader_recovery_state 1 (KIP-704)
   int32_t partition_epoch = -1;  // stat.version
-  // Apache's controller ignores and removes the next two keys.
+  // Apache's controller ignores and removes the next three keys.
   // kz_wait_until_ms: there is no leader, and the controller waits for replicas until this wall clock time.
   std::optional<int64_t> wait_until_ms{};
   // kz_lossy_epoch: the last leader epoch whose leader could not prove that it had all committed records.
   LeaderEpoch lossy_epoch = -1;
+  // kz_lost: the ISR members that have started without their logs since the last election.
+  std::vector<BrokerId> lost{};
   friend bool operator==(const PartitionStateNode&, const PartitionStateNode&) = default;
 };
 std::string encode_partition_state(const PartitionStateNode& node);

@@ -138,12 +138,64 @@ TEST_CASE("the last leader leads at once after a clean shutdown, but not from a 
   CHECK(c.state("t", 0).lossy_epoch == -1);
 }
 
-TEST_CASE("the only ISR member leads at once after a clean shutdown, even if it never learned that it was elected") {
-  for (const int64_t wait_ms : {18'000, -1}) {
-    Outage c({1}, {}, wait_ms);
-    c.start_with(1, LogEnd{.epoch = 2, .offset = 50, .completeness = LogCompleteness::as_follower()});
-    CHECK(c.leader() == (wait_ms < 0 ? kNoLeader : 1));
+TEST_CASE("the only ISR member waits for the others if it returns from the backup of a clean shutdown") {
+  Outage c({1});
+  c.start_with(1, LogEnd{.epoch = 2, .offset = 50, .completeness = LogCompleteness::as_leader_of(2)});
+  CHECK(c.leader() == kNoLeader);
+  c.start_with(2, LogEnd{4, 90, {{4, 50}, {2, 0}}});
+  c.start_with(3, LogEnd{2, 50});
+  CHECK(c.leader() == 2);
+}
+
+const LogEnd kLostLog{.missing = true, .lost = true};
+const LogEnd kMissingLog{.missing = true};
+
+TEST_CASE("a lost log does not lead, and does not begin the wait") {
+  Outage c({1});
+  c.start_with(1, kLostLog);
+  c.executor.advance(ms(60'000));
+  CHECK(c.leader() == kNoLeader);
+  SUBCASE("the best of the other logs leads, even if it does not extend the first") {
+    c.start_with(2, LogEnd{1, 12, {{1, 0}}});
+    CHECK(c.leader() == kNoLeader);
+    c.start_with(3, LogEnd{2, 11, {{2, 8}, {1, 0}}});
+    CHECK(c.leader() == 3);
+    CHECK(c.isr() == Ids{3});
   }
+  SUBCASE("another log leads after the wait, even if it is empty") {
+    c.start_with(2, LogEnd{-1, 0});
+    CHECK(c.leader() == kNoLeader);
+    c.executor.advance(ms(18'000));
+    CHECK(c.leader() == 2);
+    CHECK(c.isr() == Ids{2});
+  }
+  SUBCASE("replicas without a log do not replace it") {
+    c.start_with(2, kMissingLog);
+    c.start_with(3, kMissingLog);
+    c.executor.advance(ms(60'000));
+    CHECK(c.leader() == kNoLeader);
+    CHECK(c.request_election(true) == ErrorCode::kNone);
+    CHECK(c.leader() == 1);
+  }
+}
+
+TEST_CASE("a lost log does not let a replica outside the ISR overtake a member that is down") {
+  Outage c({1, 2});
+  c.start_with(1, kLostLog);
+  c.start_with(3, LogEnd{3, 10});
+  c.executor.advance(ms(60'000));
+  CHECK(c.leader() == kNoLeader);
+  c.start_with(2, LogEnd{4, 50});
+  CHECK(c.leader() == 2);
+}
+
+TEST_CASE("an ISR member leads without a log if nothing shows that it had one, or if the topic allows it") {
+  Outage never_created({1}, {}, 18'000, {1});
+  never_created.start_with(1, kMissingLog);
+  CHECK(never_created.leader() == 1);
+  Outage unclean({1}, {{"unclean.leader.election.enable", "true"}});
+  unclean.start_with(1, kLostLog);
+  CHECK(unclean.leader() == 1);
 }
 
 TEST_CASE("a wait that has ended during a second outage begins again") {
