@@ -370,6 +370,7 @@ complete -c kz -n '__fish_seen_subcommand_from leader-election' -l bootstrap-ser
 complete -c kz -n '__fish_seen_subcommand_from leader-election' -l command-config -r -a '(__kz_values)' -d 'Properties file with admin client settings, such as TLS and SASL'
 complete -c kz -n '__fish_seen_subcommand_from leader-election' -l dry-run -d 'Show what would be done without changing anything'
 complete -c kz -n '__fish_seen_subcommand_from leader-election' -l election-type -x -a '(__kz_values)' -d 'preferred: make the first replica of each partition its leader'
+complete -c kz -n '__fish_seen_subcommand_from leader-election' -l lost-partitions -d 'With an unclean election: accept the loss of the partitions that are offline because their logs are lost, including those of internal topics'
 complete -c kz -n '__fish_seen_subcommand_from leader-election' -l output -x -a '(__kz_values)' -d 'Output format for listings and descriptions'
 complete -c kz -n '__fish_seen_subcommand_from leader-election' -l partition -x -a '(__kz_values)' -d 'Partition to elect a leader for'
 complete -c kz -n '__fish_seen_subcommand_from leader-election' -l path-to-json-file -r -a '(__kz_values)' -d 'JSON file that lists the partitions:'

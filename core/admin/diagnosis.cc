@@ -342,10 +342,11 @@ std::optional<Diagnosis> diagnose_permissions(const MissingPermissions& missing)
 }
 
 std::vector<Diagnosis> diagnose_offline_partitions(const std::vector<OfflinePartition>& partitions) {
-  enum class Cause : uint8_t { kNoReplica, kNoInSyncReplica, kWaiting, kElecting };
+  enum class Cause : uint8_t { kLost, kNoReplica, kNoInSyncReplica, kWaiting, kElecting };
   struct Group {
     std::vector<TopicPartition> partitions;
     std::set<BrokerId> down, unusable;  // the awaited replicas
+    std::set<BrokerId> lost;
     int64_t wait_ms = 0;
   };
   std::map<Cause, Group> groups;
@@ -355,17 +356,17 @@ std::vector<Diagnosis> diagnose_offline_partitions(const std::vector<OfflinePart
     };
     // An available ISR member is elected unless the controller reports a wait. The controller may first need a response
     // from it, and rejects an unclean election meanwhile.
-    const bool has_candidate =
-        std::ranges::any_of(replicas, [](const OfflineReplica& r) { return r.in_sync && r.available; });
     const bool electing =
-        !any(&OfflineReplica::awaited) || (has_candidate && !any(&OfflineReplica::waits_indefinitely));
-    Group& group = groups[!any(&OfflineReplica::available) ? Cause::kNoReplica
-                          : any(&OfflineReplica::wait_ms)  ? Cause::kWaiting
-                          : electing                       ? Cause::kElecting
-                                                           : Cause::kNoInSyncReplica];
+        !any(&OfflineReplica::awaited) || (has_candidate(replicas) && !any(&OfflineReplica::waits_indefinitely));
+    Group& group = groups[is_lost(replicas)                  ? Cause::kLost
+                          : !any(&OfflineReplica::available) ? Cause::kNoReplica
+                          : any(&OfflineReplica::wait_ms)    ? Cause::kWaiting
+                          : electing                         ? Cause::kElecting
+                                                             : Cause::kNoInSyncReplica];
     group.partitions.push_back(replicas.front().tp);
     for (const OfflineReplica& r : replicas) {
       if (r.awaited) (r.running ? group.unusable : group.down).insert(r.broker);
+      if (r.has_lost_log()) group.lost.insert(r.broker);
       group.wait_ms = std::max(group.wait_ms, r.wait_ms.value_or(0));
     }
   }
@@ -377,6 +378,12 @@ std::vector<Diagnosis> diagnose_offline_partitions(const std::vector<OfflinePart
                             advice.empty() ? "" : " and ", broker_list_text(group.unusable));
     }
     switch (cause) {
+      case Cause::kLost:
+        advice += fmt::format(
+            "{}mount the disk of {} and restart it, or accept the loss of the records: `{}` (--dry-run lists the "
+            "partitions)",
+            advice.empty() ? "" : ", or ", broker_list_text(group.lost), kafka::kAcceptLostLogsCommand);
+        break;
       case Cause::kNoReplica:
         advice += "; no replica is available. If the data is gone, delete the topics";
         break;
@@ -395,7 +402,8 @@ std::vector<Diagnosis> diagnose_offline_partitions(const std::vector<OfflinePart
         advice = "the controller has not elected one of the registered replicas yet; if this persists, see its log";
         break;
     }
-    out.push_back({partitions_message(group.partitions, "offline (no leader)"), std::move(advice)});
+    const char* const condition = cause == Cause::kLost ? "offline (lost log)" : "offline (no leader)";
+    out.push_back({partitions_message(group.partitions, condition), std::move(advice)});
   }
   return out;
 }

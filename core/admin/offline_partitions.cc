@@ -13,27 +13,45 @@
 namespace kz::admin {
 namespace {
 
+bool has_only_lost_members(const OfflinePartition& partition) {
+  return std::ranges::all_of(partition, [](const auto& r) { return !r.in_sync || r.has_lost_log(); });
+}
+
 // Nothing happens until an ISR member is available. If that one does not lead, it is compared with all replicas.
 void mark_awaited(OfflinePartition& partition) {
-  const bool needs_all = std::ranges::none_of(partition, &OfflineReplica::in_sync) ||
-                         std::ranges::any_of(partition, [](const auto& r) { return r.in_sync && r.available; });
+  const bool needs_all = has_only_lost_members(partition) || has_candidate(partition);
   for (OfflineReplica& r : partition) r.awaited = !r.available && (r.in_sync || needs_all);
 }
 
 }  // namespace
 
+// See the table in leader_election.h.
+bool has_candidate(const OfflinePartition& partition) {
+  const bool takes_substitute =
+      std::ranges::any_of(partition, &OfflineReplica::in_sync) && has_only_lost_members(partition);
+  return std::ranges::any_of(partition, [&](const OfflineReplica& r) {
+    return r.available && (r.in_sync ? !r.has_lost_log() : takes_substitute && !(r.end && r.end->missing));
+  });
+}
+
+bool is_lost(const OfflinePartition& partition) {
+  return std::ranges::any_of(partition, [](const auto& r) { return r.in_sync && r.has_lost_log(); }) &&
+         !has_candidate(partition);
+}
+
 void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const OfflineReplica& replica) {
   using boost::json::value;
   const bool has_epoch = replica.end && replica.end->epoch >= 0;
-  const char* const when_running = replica.available ? "up" : "unusable";
-  json = boost::json::object{{"partition", replica.tp.text()},
-                             {"broker", replica.broker},
-                             {"in_sync", replica.in_sync},
-                             {"state", replica.running ? when_running : "down"},
-                             {"leader_epoch", has_epoch ? value(replica.end->epoch) : value()},
-                             {"log_end_offset", replica.end ? value(replica.end->offset) : value()},
-                             {"awaited", replica.awaited},
-                             {"wait_ms", boost::json::value_from(replica.wait_ms)}};
+  const char* const when_running = replica.has_lost_log() ? "lost" : replica.available ? "up" : "unusable";
+  json = boost::json::object{
+      {"partition", replica.tp.text()},
+      {"broker", replica.broker},
+      {"in_sync", replica.in_sync},
+      {"state", replica.running ? when_running : "down"},
+      {"leader_epoch", has_epoch ? value(replica.end->epoch) : value()},
+      {"log_end_offset", replica.end && !replica.end->missing ? value(replica.end->offset) : value()},
+      {"awaited", replica.awaited},
+      {"wait_ms", boost::json::value_from(replica.wait_ms)}};
 }
 
 OfflinePartition offline_partition(const TopicPartition& tp, const client::PartitionInfo& partition,
@@ -93,7 +111,7 @@ Task<std::vector<OfflinePartition>> describe_offline_partitions(Client& client, 
       if (r.available) r.end = reports[r.broker][r.tp];
     }
     mark_awaited(partition);
-    if (std::ranges::none_of(partition, [](const auto& r) { return r.in_sync && r.available; })) continue;
+    if (!has_candidate(partition)) continue;
     for (OfflineReplica& r : partition) {
       if (!r.awaited || !waits.contains(r.tp)) continue;
       r.waits_indefinitely = waits.at(r.tp) == INT64_MAX;

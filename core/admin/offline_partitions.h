@@ -18,17 +18,24 @@ struct OfflineReplica {
   BrokerId broker = -1;
   bool in_sync = false;
   bool running = false;    // its broker is registered
-  bool available = false;  // and its log is not missing, on a failed disk or of another topic
+  bool available = false;  // and its log is not on a failed disk or of another topic
   bool awaited = false;    // the partition waits for this replica
   std::optional<kafka::LogEnd> end{};
   std::optional<int64_t> wait_ms{};  // until the controller continues without an awaited replica, if it ever does
   bool waits_indefinitely = false;   // the controller reports a wait without a limit
+
+  bool has_lost_log() const { return end && end->lost; }
 };
 // {"partition", "broker", "in_sync", "state", "leader_epoch", "log_end_offset", "awaited", "wait_ms"}
 void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const OfflineReplica& replica);
 
 // The replicas of one partition without a leader, in the order of the assignment.
 using OfflinePartition = std::vector<OfflineReplica>;
+
+// Whether a replica is available that the controller elects, at the latest after its wait.
+bool has_candidate(const OfflinePartition& partition);
+// Whether the partition stays offline because an ISR member has lost its log.
+bool is_lost(const OfflinePartition& partition);
 
 // Derives everything except the ends of the logs and the wait from the metadata.
 OfflinePartition offline_partition(const TopicPartition& tp, const client::PartitionInfo& partition,

@@ -24,7 +24,9 @@ constexpr size_t kGroupsShown = 5;
 Tone mode_tone(const json::value& mode) {
   return mode.is_null() || mode == json::value(admin::kNoQuorumMode) ? Tone::kBad : Tone::kPlain;
 }
-Tone broker_state_tone(const json::value& state) { return state == "down" ? Tone::kBad : Tone::kPlain; }
+Tone broker_state_tone(const json::value& state) {
+  return state == "down" || state == "lost" ? Tone::kBad : Tone::kPlain;
+}
 Tone used_tone(const json::value& used) {
   if (!used.is_int64() || used.get_int64() < admin::kDiskNearlyFullPercent) return Tone::kPlain;
   return used.get_int64() < admin::kDiskFullPercent ? Tone::kWarning : Tone::kBad;

@@ -45,6 +45,10 @@ constexpr Option kLeaderElectionOptions[] = {
      .metavar = "String: election type",
      .help = "preferred: make the first replica of each partition its leader. unclean: if a partition has no live "
              "in-sync replica, elect an out-of-sync replica. An unclean election can lose data."},
+    {.name = "lost-partitions",
+     .help =
+         "With an unclean election: accept the loss of the partitions that are offline because their logs are lost, "
+         "including those of internal topics. Other offline partitions stay as they are."},
     kOutputOption,
     {.name = "partition",
      .kind = ArgKind::kInt,
@@ -83,10 +87,12 @@ Fallible<void> check_election_usage(const Parsed& p) {
     if (!p.has(name)) append_separated(missing, ", ", name);
   }
   if (!missing.empty()) return failure("Missing required option(s): " + missing);
-  if (only_one(p, {"topic", "all-topic-partitions", "path-to-json-file"}).empty()) {
+  if (only_one(p, {"topic", "all-topic-partitions", "path-to-json-file", "lost-partitions"}).empty()) {
     return failure(
         "One and only one of the following options is required: topic, all-topic-partitions, path-to-json-file");
   }
+  if (p.has("lost-partitions") && lower(p.get("election-type")) != "unclean")
+    return failure("Option lost-partitions is only allowed with --election-type unclean");
   if (p.has("topic") && !p.has("partition")) return failure("Missing required option(s): partition");
   if (p.has("partition") && !p.has("topic")) return failure("Option partition is only allowed if topic is used");
   return {};
@@ -188,6 +194,16 @@ std::expected<int, ToolError> elect(Tool& tool, ElectionType type) {
                                            "Replica election data contains duplicate partitions: "));
   } else if (tool.options.has("topic")) {
     partitions = {{tool.options.get("topic"), tool.options.number32("partition")}};
+  } else if (tool.options.has("lost-partitions")) {
+    KZ_TRY(const auto offline, tool.session.run(admin::find_offline_partitions));
+    partitions.emplace();
+    for (const admin::OfflinePartition& partition : offline) {
+      if (admin::is_lost(partition)) partitions->insert(partition.front().tp);
+    }
+    if (partitions->empty()) {
+      tool.print_notice("No partition is offline because of a lost log.");
+      return report_elections(tool, {}, {});
+    }
   }
   if (partitions && tool.options.has("dry-run"))
     KZ_RETURN_IF_ERROR(tool.session.run(admin::verify_partitions, {partitions->begin(), partitions->end()}));
@@ -352,7 +368,7 @@ const Command kLeaderElectionCommand{
     .summary = "Trigger preferred or unclean leader election",
     .synopsis =
         "--bootstrap-server HOSTS --election-type preferred|unclean (--topic NAME --partition N | "
-        "--all-topic-partitions | --path-to-json-file FILE)",
+        "--all-topic-partitions | --lost-partitions | --path-to-json-file FILE)",
     .description =
         "Moves leadership back to the preferred replicas, or elects an out-of-sync replica for partitions without a "
         "live in-sync replica. kz's controller then chooses the live replica with the most records; --dry-run shows "
@@ -362,7 +378,8 @@ const Command kLeaderElectionCommand{
     .run = run_leader_election,
     .examples =
         "kz leader-election --election-type preferred --all-topic-partitions\n"
-        "kz leader-election --election-type preferred --topic orders --partition 0\n"};
+        "kz leader-election --election-type preferred --topic orders --partition 0\n"
+        "kz leader-election --election-type unclean --lost-partitions --dry-run\n"};
 
 const Command kPreferredReplicaElectionCommand{
     .name = "preferred-replica-election",

@@ -14,6 +14,9 @@ export const findingsZh: Record<string, string> = {
     "{*remedy}；如果 Broker 正在运行，请在它的主机上执行 `{command}` 查看原因",
   "{*remedy}; to keep it, then add replicas with `{command}` and raise it again":
     "{*remedy}；如果要保留该配置，随后用 `{command}` 增加副本，再把它调回",
+  "start [broker|brokers] {#down}, or {*remedy}": "启动 Broker {#down}，或{*remedy}",
+  "mount the disk of [broker|brokers] {#ids} and restart it, or accept the loss of the records: `{command}` (--dry-run lists the partitions)":
+    "挂载 Broker {#ids} 的磁盘并重启，或接受消息丢失：`{command}`（--dry-run 会列出这些分区）",
   "{*remedy}, or accept data loss: `{command}` (--dry-run previews the loss)":
     "{*remedy}；如果可以接受数据丢失，也可执行 `{command}`（加 --dry-run 可预览损失）",
   "{*remedy}, or wait {#seconds} s: the controller then elects the best running replica. Newer records of a replica that returns later are set aside":
@@ -76,6 +79,7 @@ export const findingsZh: Record<string, string> = {
   "{#count} more deletions are waiting": "还有 {#count} 个主题在等待删除",
   "the znode /admin/delete_topics lists their topics": "这些主题列在 znode /admin/delete_topics 下",
   "{#count} [partition is|partitions are] offline (no leader): {names}": "{#count} 个分区离线（没有 Leader）：{names}",
+  "{#count} [partition is|partitions are] offline (lost log): {names}": "{#count} 个分区离线（日志丢失）：{names}",
   "the controller has not elected one of the registered replicas yet; if this persists, see its log":
     "控制器尚未从已注册的副本中选出 Leader；如果迟迟不恢复，请查看控制器的日志",
   "{#count} [partition is|partitions are] assigned fewer replicas than min.insync.replicas: {names}; writes with acks=all get fewer copies than that, or are rejected if inter.broker.protocol.version is below 3.7":
