@@ -82,7 +82,8 @@ RunOptions VerbCall::run_options() const {
           .stall_timeout_ms = options.number("timeout") * 1000,
           .accept_older_file = options.has("accept-older-file"),
           .accept_insecure = options.has("accept-insecure"),
-          .overwrite_edits = options.has("overwrite-edits")};
+          .overwrite_edits = options.has("overwrite-edits"),
+          .restored = verb == "restore"};
 }
 
 ServerFilter VerbCall::selection() const {

@@ -8,6 +8,7 @@
 #include <chrono>
 #include <iterator>
 #include <memory>
+#include <set>
 
 #include "cmd/deploy/agent/canary.h"
 #include "cmd/deploy/agent/cluster_access.h"
@@ -22,6 +23,7 @@
 #include "core/admin/diagnosis.h"
 #include "core/admin/partitions/broker_recovery.h"
 #include "core/admin/partitions/stop_safety.h"
+#include "core/admin/reassignments.h"
 #include "core/config/config_table.h"
 #include "core/kafka/znode/paths.h"
 #include "core/text/host_port.h"
@@ -80,6 +82,12 @@ Fallible<Settings> read_cluster_overrides(cmd::AdminSession& kafka) {
   return overrides;
 }
 
+Settings offline_remedies(const std::vector<admin::OfflinePartition>& partitions) {
+  Settings remedies;
+  for (const admin::Diagnosis& d : admin::diagnose_offline_partitions(partitions)) remedies[d.message] = d.advice;
+  return remedies;
+}
+
 Fallible<KafkaState> handle_query_kafka(AgentSession& session, const QueryKafka& request) {
   KZ_TRY(const auto kafka, connect_to_kafka(session));
   KZ_TRY(const auto cluster, to_outcome("read the metadata", kafka->run(admin::describe_cluster)));
@@ -100,8 +108,7 @@ Fallible<KafkaState> handle_query_kafka(AgentSession& session, const QueryKafka&
   }
   if (state.offline_count > 0) {
     KZ_TRY(const auto offline, to_outcome("read the metadata", kafka->run(admin::find_offline_partitions)));
-    for (const admin::Diagnosis& d : admin::diagnose_offline_partitions(offline))
-      state.offline_remedies[d.message] = d.advice;
+    state.offline_remedies = offline_remedies(offline);
   }
   const Fallible<Settings> cluster_overrides = request.overrides ? read_cluster_overrides(*kafka) : Settings{};
   for (const client::ClusterNode& node : cluster.nodes) {
@@ -173,6 +180,28 @@ Fallible<IsrRecord> handle_record_isr(AgentSession& session, const RecordIsr& re
   return IsrRecord{boost::json::serialize(boost::json::value_from(state))};
 }
 
+// Accepts the loss of the partitions whose logs were all on `new_disks`, and returns the remedies for the other lost
+// ones. A partition is left alone while one of its brokers is down, because that one may have a log.
+admin::AdminResult<Settings> accept_new_disks(cmd::AdminSession& kafka, const std::vector<int32_t>& new_disks) {
+  KZ_TRY(const auto offline, kafka.run(admin::find_offline_partitions));
+  std::set<TopicPartition> accepted;
+  std::vector<admin::OfflinePartition> others;
+  for (const admin::OfflinePartition& partition : offline) {
+    if (!admin::is_lost(partition) || !std::ranges::all_of(partition, [](const auto& r) { return r.end.has_value(); }))
+      continue;
+    const auto is_confirmed = [&](const admin::OfflineReplica& r) {
+      return !r.has_lost_log() || std::ranges::count(new_disks, r.broker) > 0;
+    };
+    if (std::ranges::all_of(partition, is_confirmed)) {
+      accepted.insert(partition.front().tp);
+    } else {
+      others.push_back(partition);
+    }
+  }
+  if (!accepted.empty()) KZ_RETURN_IF_ERROR(kafka.run(admin::elect_leaders, {admin::ElectionType::kUnclean, accepted}));
+  return offline_remedies(others);
+}
+
 Fallible<Recovery> handle_check_recovery(AgentSession& session, const CheckBrokerRecovery& request) {
   const std::string action = fmt::format("check the recovery of broker {}", request.broker);
   admin::StateBeforeStop before{.broker = request.broker};
@@ -184,7 +213,11 @@ Fallible<Recovery> handle_check_recovery(AgentSession& session, const CheckBroke
   before.restore_leadership = request.restore_leadership;
   KZ_TRY(const auto kafka, connect_to_kafka(session));
   KZ_TRY(const auto status, to_outcome(action, kafka->run(admin::check_broker_recovery, std::move(before))));
-  return Recovery{status.done(), status.remaining(), status.summary()};
+  Recovery recovery{status.done(), status.remaining(), status.summary()};
+  if (std::ranges::any_of(status.partitions, [](const admin::WaitingPartition& p) { return p.leader < 0; })) {
+    KZ_TRY(recovery.lost, to_outcome(action, accept_new_disks(*kafka, request.new_disks)));
+  }
+  return recovery;
 }
 
 Fallible<std::unique_ptr<cmd::Znodes>> open_znodes(const AgentSession& session) {

@@ -61,8 +61,9 @@ struct Recovery {
   bool done = false;
   int64_t remaining = 0;  // has no unit; the recovery makes progress while this reaches new lows
   std::string summary{};  // what waits for whom
+  Settings lost{};  // the partitions that only an operator can bring back, and how; see KafkaState::offline_remedies
 };
-BOOST_DESCRIBE_STRUCT(Recovery, (), (done, remaining, summary))
+BOOST_DESCRIBE_STRUCT(Recovery, (), (done, remaining, summary, lost))
 
 // Checks once. See core/admin/partitions/broker_recovery.h.
 struct CheckBrokerRecovery {
@@ -70,9 +71,10 @@ struct CheckBrokerRecovery {
   using Response = Recovery;
   int32_t broker = 0;
   IsrRecord before{};
-  bool restore_leadership = false;  // request the preferred leader elections, and wait for them
+  bool restore_leadership = false;   // request the preferred leader elections, and wait for them
+  std::vector<int32_t> new_disks{};  // accept the loss of the partitions that only these brokers had
 };
-BOOST_DESCRIBE_STRUCT(CheckBrokerRecovery, (), (broker, before, restore_leadership))
+BOOST_DESCRIBE_STRUCT(CheckBrokerRecovery, (), (broker, before, restore_leadership, new_disks))
 
 // Reads the dynamic settings of a broker id from ZooKeeper, so no broker has to run. Passwords are empty.
 struct ReadStoredOverrides {

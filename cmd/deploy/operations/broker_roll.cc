@@ -23,16 +23,26 @@ class BrokerRoll {
     KZ_RETURN_IF_ERROR(start_stopped());
     KZ_RETURN_IF_ERROR(await_unchanged());
 
-    while (!roll_.to_restart().empty()) {
+    while (lost_.empty() && !roll_.to_restart().empty()) {
       KZ_RETURN_IF_ERROR(roll_.pause());
       KZ_TRY(const std::string host, choose_next());
       KZ_RETURN_IF_ERROR(restart(host));
     }
-    return {};
+    if (lost_.empty()) return {};
+    return failure(lost_.begin()->first, lost_.begin()->second + ". Then run this command again");
   }
 
  private:
   int32_t id(const std::string& host) const { return deployment_.host(host).broker->id; }
+
+  std::vector<int32_t> new_disks() const {
+    std::vector<int32_t> ids;
+    for (const HostSpec* host : hosts_with(deployment_.spec(), Role::kBroker)) {
+      if (roll_.options.restored || std::ranges::count(deployment_.new_disks, host->name) > 0)
+        ids.push_back(host->broker->id);
+    }
+    return ids;
+  }
 
   // For a wait on a broker that this run has not touched.
   WaitOptions repair_options(const std::string& host) const {
@@ -65,7 +75,12 @@ class BrokerRoll {
     if (serves_without_missing_data(deployment_.host(host), found.broker.current, found)) return await_degraded(host);
     const auto poll = [&]() -> Fallible<Poll> {
       const Fallible<Recovery> recovery =
-          deployment_.call_kafka(CheckBrokerRecovery{id(host), before, started_.contains(host)});
+          deployment_.call_kafka(CheckBrokerRecovery{id(host), before, started_.contains(host), new_disks()});
+      // The broker is not at fault, so it must not be put back.
+      if (recovery && !recovery->lost.empty()) {
+        lost_ = recovery->lost;
+        return Poll{.done = true};
+      }
       if (!recovery || !recovery->done) {
         KZ_TRY(const bool exited, roll_.has_exited(host));
         if (exited) return failure(roll_.name(host) + " has exited");
@@ -196,6 +211,7 @@ class BrokerRoll {
   Frontend& frontend_;
   std::set<std::string> recovered_;  // the hosts whose broker this run has seen recovered
   std::set<std::string> started_;    // those whose broker it has started or restarted; only they get leadership back
+  Settings lost_;                    // see Recovery::lost
 };
 
 }  // namespace

@@ -31,6 +31,7 @@ struct RunOptions {
   bool overwrite_edits = false;                       // also replace or delete files that were edited by hand
   bool accept_quorum_loss = false;                    // like accept_outage, but only for ZooKeeper
   bool confirmed = false;                             // the operator has already been asked
+  bool restored = false;  // `restore` has named the partitions that start empty, and the operator has agreed
   std::vector<Role> role_order{Role::kZooKeeper, Role::kBroker};
 
   // The hooks are optional and run on the caller's thread. A failure ends the run.
