@@ -68,6 +68,13 @@ Fallible<int> run_render(const VerbCall& call) {
     KZ_RETURN_IF_ERROR(write_text(path, contents, {.permissions = is_config ? mode_t{0600} : mode_t{0644}}));
     call.frontend.print(path);
   }
+  const auto is_undecided = [](const HostSpec& host) {
+    return !host.all_interfaces.has_value() && !is_loopback(host.address);
+  };
+  if (std::ranges::any_of(spec.hosts, is_undecided)) {
+    call.frontend.print_findings({{cmd::Level::kNote, "", "with these files, the servers bind all interfaces",
+                                   "if each host has its address, set all-interfaces = false in [defaults]"}});
+  }
   if (spec.secure) {
     call.frontend.print_findings(
         {{cmd::Level::kWarning, "", "the files need tls/host.pem and tls/trust.pem, which only `apply` creates", ""}});

@@ -33,7 +33,8 @@ constexpr std::string_view kTopLevelKeys[] = {
     "name", "deploy-id", "cluster-id", "ca-sha256", "kz",   "secure", "certificate-days", "zookeeper-chroot",
     "ssh",  "defaults",  "zookeeper",  "kafka",     "hosts"};
 constexpr std::string_view kSshTableKeys[] = {"user", "port", "options", "sudo"};
-constexpr std::string_view kMachineKeys[] = {"address", "ssh", "local", "user", "service", "install-dir"};
+constexpr std::string_view kMachineKeys[] = {"address", "ssh",         "local",         "user",
+                                             "service", "install-dir", "all-interfaces"};
 constexpr std::string_view kBrokerHostKeys[] = {"broker-id", "rack", "log-dirs", "port", "internal-port", "kafka"};
 constexpr std::string_view kZooKeeperHostKeys[] = {"zookeeper-id", "observer",      "zookeeper-dir", "zookeeper-port",
                                                    "quorum-port",  "election-port", "zookeeper"};
@@ -377,6 +378,11 @@ class SpecReader {
       host.user = kDefaultUser;
     }
     read(host_entry(table, "address"), host.address, check_host_address);
+    if (const SpecEntry all = host_entry(table, "all-interfaces"); all.node != nullptr) {
+      read(all, host.all_interfaces.emplace());
+      if (*host.all_interfaces && is_loopback(host.address))
+        reject(*all.node, "all-interfaces = true needs an address other than " + host.address);
+    }
     read(host_entry(table, "user"), host.user, check_account_name);
     const Rule service_rule = [](std::string_view value) -> Fallible<void> {
       if (value == "auto" || value == "systemd" || value == "none") return {};

@@ -61,7 +61,7 @@ def properties(table, prefix=""):
 
 def zookeeper_leader(cluster):
     """Returns the leader's host if all servers are serving, and otherwise None."""
-    states = {host.name: host.sh("echo srvr | nc localhost 2181 || true") for host in cluster.hosts}
+    states = {host.name: host.sh(f"echo srvr | nc {host.name} 2181 || true") for host in cluster.hosts}
     if all("Mode:" in state for state in states.values()):
         return next((name for name, state in states.items() if "Mode: leader" in state), None)
 

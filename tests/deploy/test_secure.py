@@ -49,7 +49,7 @@ def test_interrupted_install_gives_a_cluster_that_rejects_unauthenticated_client
     assert {"kafka1 create-ca", "kafka1 install-certificate", "kafka1 create-user"} <= set(cluster.killed_at)
     assert cluster.tool("topics", "--list").split() == ["__consumer_offsets", "load"]
     cluster.operator.run("kcat", "-L", "-b", "kafka1:9092", "-m", "1", check=1)
-    assert "Mode" not in cluster.hosts["kafka1"].sh("echo srvr | nc localhost 2181 || true")
+    assert "Mode" not in cluster.hosts["kafka1"].sh("echo srvr | nc kafka1 2181 || true")
 
 
 def test_client_file_works_with_apaches_tools(cluster):

@@ -62,6 +62,8 @@ struct HostSpec {
   ServiceManager service = ServiceManager::kAuto;
   std::optional<ZooKeeperSpec> zookeeper{};
   std::optional<BrokerSpec> broker{};
+  // Whether the servers bind more than `address`; see planning/binding.h for the default. The agent does not get it.
+  std::optional<bool> all_interfaces{};
 
   bool has(Role role) const { return role == Role::kBroker ? broker.has_value() : zookeeper.has_value(); }
 };

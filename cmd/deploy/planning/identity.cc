@@ -129,6 +129,10 @@ std::string spec_fingerprint(ClusterSpec spec) {
       if (boost::json::object* server = host.at(role_name(role)).if_object()) server->emplace("apache", nullptr);
     }
   }
+  for (size_t i = 0; i < spec.hosts.size(); ++i) {
+    const std::optional<bool> all = spec.hosts[i].all_interfaces;
+    if (all.has_value()) json.at("hosts").at(i).as_object()["all_interfaces"] = *all;
+  }
   return content_id({boost::json::serialize(json)});
 }
 

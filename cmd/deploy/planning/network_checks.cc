@@ -51,7 +51,7 @@ bool owns_any(const ReachedHost& host, const std::set<std::string>& ips) {
   return std::ranges::any_of(host.facts->local_addresses, [&](const std::string& ip) { return ips.contains(ip); });
 }
 
-// The servers bind all interfaces, so a host may resolve its own name to a loopback address, as Debian does.
+// A host may resolve its own name to a loopback address, as Debian does. Its servers then bind all interfaces.
 void check_own_loopback(const ClusterSpec& spec, const HostSpec& host, cmd::Findings& out) {
   if (!host.zookeeper || is_loopback(host.address)) return;
   if (lower(setting_value(server_settings(spec, host, Role::kZooKeeper), "quorumListenOnAllIPs").value_or("")) !=

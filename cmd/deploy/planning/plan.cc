@@ -8,6 +8,7 @@
 #include <set>
 #include <utility>
 
+#include "cmd/deploy/planning/binding.h"
 #include "cmd/deploy/planning/change_checks.h"
 #include "cmd/deploy/planning/identity.h"
 #include "cmd/deploy/planning/overrides.h"
@@ -162,7 +163,9 @@ Plan plan_changes(const ClusterSpec& spec, const ClusterFacts& facts, const Targ
       if (const BrokerState* state = role == Role::kBroker ? registered_broker(facts, host->broker->id) : nullptr)
         check_overrides(spec, facts, *host, target->second, *state, plan.findings);
       auto change = plan_server(*host, server, target->second, facts, overwrite_edits, plan.findings);
-      if (change) plan.changes.push_back(std::move(*change));
+      if (!change) continue;
+      check_binding(*host, target->second, facts, plan.findings);
+      plan.changes.push_back(std::move(*change));
     }
   }
   return plan;

@@ -17,6 +17,7 @@
 #include "core/text/join.h"
 #include "core/text/properties.h"
 #include "core/text/property_escape.h"
+#include "core/text/text.h"
 
 namespace kz::deploy {
 namespace {
@@ -45,6 +46,10 @@ SystemCallFilter=~@clock @cpu-emulation @debug @module @mount @obsolete @privile
 SystemCallErrorNumber=EPERM
 )";
 
+// Starts the last line of a configuration file that was rendered with all_interfaces = false. The keys cannot show
+// that, because cluster.toml may set each of them.
+constexpr std::string_view kBoundMark = "\n#bound-address=";
+
 // Configures the built-in providers that the values refer to, unless the spec has its own list.
 void add_config_providers(Settings& settings) {
   if (settings.contains("config.providers")) return;
@@ -71,8 +76,7 @@ Settings rendered_broker_settings(const ClusterSpec& spec, const HostSpec& host)
   out["broker.id"] = std::to_string(broker.id);
   out.try_emplace("broker.id.generation.enable", "false");  // allows ids above reserved.broker.max.id
   if (!broker.rack.empty()) out["broker.rack"] = broker.rack;
-  // Binding all interfaces also works behind NAT, and where the host's own name resolves to 127.0.1.1.
-  out["listeners"] = "PLAINTEXT://" + host_port_text(is_loopback(host.address) ? host.address : "", broker.port);
+  out["listeners"] = "PLAINTEXT://" + host_port_text(bind_address(host), broker.port);
   out["advertised.listeners"] = "PLAINTEXT://" + host_port_text(host.address, broker.port);
   out["log.dirs"] = join(broker.log_dirs, ",");
   out["zookeeper.connect"] = zookeeper_connect(spec, broker.settings);
@@ -91,10 +95,15 @@ Settings rendered_zookeeper_settings(const ClusterSpec& spec, const HostSpec& ho
               {"4lw.commands.whitelist", "srvr,mntr,ruok,isro"},
               // The default port, 8080, is often in use, and the admin server has no authentication.
               {"admin.enableServer", server.settings.contains("admin.serverPort") ? "true" : "false"}});
-  if (is_loopback(host.address)) {
-    out.try_emplace("clientPortAddress", host.address);
+  if (bind_address(host).empty()) {
+    out.try_emplace("quorumListenOnAllIPs", "true");
   } else {
-    out.try_emplace("quorumListenOnAllIPs", "true");  // for the same reasons as a broker's listener
+    out.try_emplace("clientPortAddress", host.address);
+  }
+  if (host.all_interfaces == false) {
+    if (out.contains("secureClientPort") && !spec.secure) out.try_emplace("secureClientPortAddress", host.address);
+    if (out.at("admin.enableServer") != "false") out.try_emplace("admin.serverAddress", host.address);
+    if (out.contains("metricsProvider.className")) out.try_emplace("metricsProvider.httpHost", host.address);
   }
   out["standaloneEnabled"] = "false";  // a single server can then grow into an ensemble
   out["dataDir"] = server.data_dir;
@@ -180,6 +189,12 @@ Settings release_settings(const Release& release) {
   return parse_settings(setting_value(release.files, config_file_name(release.role)).value_or(""));
 }
 
+std::string bound_address(const Release& release) {
+  const std::string text = setting_value(release.files, config_file_name(release.role)).value_or("");
+  const size_t mark = text.rfind(kBoundMark);
+  return mark == std::string::npos ? "" : std::string(trim(std::string_view(text).substr(mark + kBoundMark.size())));
+}
+
 std::set<std::string> mentioned_paths(const Release& release) {
   std::set<std::string> paths;
   for (const auto& [key, value] : release_settings(release)) {
@@ -233,7 +248,8 @@ std::string unit_text(const ClusterSpec& spec, const HostSpec& host, const Relea
 
 Release render_release(const ClusterSpec& spec, const HostSpec& host, Role role, const Binary& binary, bool systemd) {
   Release release{.role = role, .binary_sha256 = binary.sha256, .version = binary.version};
-  release.files[config_file_name(role)] = properties_text(server_settings(spec, host, role));
+  std::string& text = release.files[config_file_name(role)] = properties_text(server_settings(spec, host, role));
+  if (host.all_interfaces == false) text += fmt::format("{}{}\n", kBoundMark, host.address);
   release.user = host.user;
   release.directory = role_dir(host, role);
   if (systemd) release.unit = unit_text(spec, host, release);

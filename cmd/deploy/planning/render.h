@@ -19,6 +19,8 @@ std::string properties_text(const Settings& settings);
 Settings parse_settings(const std::string& text);
 // The keys of the release's configuration file.
 Settings release_settings(const Release& release);
+// The host's address if the release was rendered with all_interfaces = false, and otherwise "".
+std::string bound_address(const Release& release);
 // Returns the words of the settings that look like absolute paths.
 std::set<std::string> mentioned_paths(const Release& release);
 

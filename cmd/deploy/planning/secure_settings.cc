@@ -94,7 +94,7 @@ void make_broker_secure(const HostSpec& host, Settings& settings) {
     return fmt::format("CLIENT://{},INTERNAL://{}", host_port_text(address, broker.port),
                        host_port_text(address, broker.internal_port));
   };
-  settings["listeners"] = listeners(is_loopback(host.address) ? host.address : "");
+  settings["listeners"] = listeners(bind_address(host));
   settings["advertised.listeners"] = listeners(host.address);
   settings["listener.security.protocol.map"] = "CLIENT:SASL_SSL,INTERNAL:SSL";
   settings["inter.broker.listener.name"] = "INTERNAL";

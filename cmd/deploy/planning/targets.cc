@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <set>
 
+#include "cmd/deploy/planning/binding.h"
 #include "cmd/deploy/planning/identity.h"
 #include "cmd/deploy/planning/plan.h"
 #include "cmd/deploy/planning/render.h"
@@ -40,7 +41,9 @@ Release wanted_release(const ClusterSpec& spec, const HostSpec& host, Role role,
   const Binary binary = facts.binaries.contains(host.name)
                             ? facts.binaries.at(host.name)
                             : Binary{.sha256 = installed.binary_sha256, .version = installed.version};
-  return sealed(render_release(spec, host, role, binary, uses_systemd(host, found)));
+  HostSpec decided = host;
+  decided.all_interfaces = binds_all_interfaces(spec, host, role, facts);
+  return sealed(render_release(spec, decided, role, binary, uses_systemd(host, found)));
 }
 
 }  // namespace

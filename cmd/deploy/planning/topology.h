@@ -22,6 +22,10 @@ std::vector<const HostSpec*> hosts_with(const ClusterSpec& spec, Role role);
 inline bool is_local(const HostSpec& host) { return host.ssh.destination.empty(); }
 // Whether the address is "localhost" or a loopback IP address.
 bool is_loopback(std::string_view address);
+// Returns the host's address if its servers bind only that, and otherwise "".
+inline std::string bind_address(const HostSpec& host) {
+  return host.all_interfaces == false || is_loopback(host.address) ? host.address : "";
+}
 inline bool is_wildcard_address(std::string_view name) { return name.empty() || name == "0.0.0.0" || name == "::"; }
 
 // Whether a normalized path is the directory itself or lies below it.

@@ -149,7 +149,7 @@ class Deployment:
     def zookeeper_modes(self):
         """Returns {host: mode} for the ZooKeeper servers that are serving."""
         responses = {
-            host: self.hosts[host].sh("echo srvr | nc localhost 2181")
+            host: self.hosts[host].sh(f"echo srvr | nc {host} 2181")
             for host, role in self.pids()
             if role == "zookeeper"
         }

@@ -123,7 +123,8 @@ TEST_CASE("a run and its rollback can be killed after any step") {
       CHECK(finding_lines(cluster.plan().findings) == "");
       cluster.apply();
       CHECK(cluster.plan().changes.empty());
-      for (const HostSpec& host : cluster.spec.hosts) {
+      for (HostSpec host : cluster.spec.hosts) {
+        host.all_interfaces = false;
         CHECK(cluster.settings_in_use(host.name) == server_settings(cluster.spec, host, Role::kBroker));
         CHECK(cluster.server({host.name, Role::kBroker}).current->revision == std::ssize(history));
       }
@@ -281,10 +282,13 @@ TEST_CASE("a running broker keeps a ZooKeeper address that works") {
   CHECK(!is_rejected(three_hosts(), three_hosts(tls)));
   CHECK(!is_rejected(three_hosts(), bound(2, "10.2.0")));
   CHECK(!is_rejected(three_hosts(), bound(3, "10.0.0")));  // the names of the hosts resolve to these
-  CHECK(!is_rejected(bound(3, "10.2.0"), three_hosts()));
+  CHECK(is_rejected(bound(3, "10.2.0"), three_hosts()));
+  const std::string everywhere = three_hosts("defaults.all-interfaces = true");
+  CHECK(!is_rejected(bound(3, "10.2.0"), everywhere));
+  CHECK(!is_rejected(everywhere, three_hosts("defaults.all-interfaces = false")));
 
   ModelCluster cluster(bound(3, "10.2.0"));
-  cluster.edit(three_hosts());
+  cluster.edit(everywhere);
   cluster.apply();
   CHECK_CONTAINS_TEXT(finding_lines(cluster.rollback_plan().findings), "no address");
   for (const char* host : {"a", "b", "c"}) cluster.server({host, Role::kBroker}).started.reset();

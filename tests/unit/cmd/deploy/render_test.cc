@@ -12,7 +12,7 @@ Release rendered(const std::string& text, Role role, const char* host = "c") {
   return sealed(render_release(spec, *host_named(spec, host), role, {}, true));
 }
 
-TEST_CASE("servers bind all interfaces and advertise their address") {
+TEST_CASE("without facts about their hosts, servers bind all interfaces and advertise their address") {
   const std::string text = three_hosts("zookeeper-chroot = '/k'", "address = 'fd00::3'\nobserver = true\nrack = 'r'");
   Settings broker = release_settings(rendered(text, Role::kBroker));
   CHECK(broker["listeners"] == "PLAINTEXT://:9092");
