@@ -9,6 +9,7 @@
 #include "core/text/text.h"
 #include "core/zk/config/config.h"
 #include "core/zk/config/jaas.h"
+#include "core/zk/monitoring/open_words.h"
 
 namespace kz::cmd::container {
 namespace {
@@ -390,13 +391,13 @@ ServerPlan map_zookeeper(Mapper& mapper, bool beside_console) {
   choose_zookeeper_directories(mapper, config, binding);
   const std::string id = choose_myid(mapper, server, given_id);
   // The file overrides -D options, so a default must not replace one.
-  const auto unless_flag = [&](const std::string& key, const char* value) {
-    if (!flags.contains("zookeeper." + key)) set_default(config, key, value);
+  const auto unless_flag = [&](const std::string& key, std::string_view value) {
+    if (!flags.contains("zookeeper." + key)) set_default(config, key, std::string(value));
   };
   unless_flag("tickTime", "2000");
   unless_flag("initLimit", "10");
   unless_flag("syncLimit", "5");
-  unless_flag("4lw.commands.whitelist", no_variables ? "*" : "srvr,ruok,mntr,isro");
+  unless_flag("4lw.commands.whitelist", no_variables ? zk::kOpenFourLetterWords : "srvr,ruok,mntr,isro");
   if (no_variables) unless_flag("autopurge.purgeInterval", "1");
   if (no_variables || beside_console) unless_flag("admin.enableServer", "false");
   if (lower(value_of(config, "standaloneEnabled")) == "false" &&

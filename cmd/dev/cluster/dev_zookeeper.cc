@@ -1,6 +1,8 @@
 #include "cmd/dev/cluster/dev_zookeeper.h"
 
 #include "cmd/process/memory_limits.h"
+#include "core/text/text.h"
+#include "core/zk/monitoring/open_words.h"
 
 namespace kz::dev {
 
@@ -23,7 +25,7 @@ Fallible<void> DevZooKeeper::start(ServerId id, uint16_t port, uint16_t metrics_
   config.max_client_cnxns = 0;
   config.min_session_timeout_ms = 2 * config.tick_time_ms;
   config.max_session_timeout_ms = 40'000;
-  config.four_letter_whitelist = {"*"};
+  config.four_letter_whitelist = comma_list(zk::kOpenFourLetterWords);
   config.admin_enabled = false;
   config.outstanding_bytes_max = server::request_memory_limit(storage::posix_fs());
   if (options_.metrics_port) {

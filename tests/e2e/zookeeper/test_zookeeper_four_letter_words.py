@@ -376,3 +376,9 @@ def test_in_read_only_mode(kz, tmp_path):
         for t in (ours, theirs)
     ]
     assert shape[0] == shape[1]
+
+
+@pytest.mark.parametrize("word", ["dump", "wchc", "wchp", "wchs"])
+def test_a_development_cluster_allows_no_word_that_lists_znodes(dev, word):
+    assert kzlib.four_letter(dev.zk_port, word) == f"{word} is not executed because it is not in the whitelist.\n"
+    assert "Mode: standalone" in kzlib.four_letter(dev.zk_port, "stat")

@@ -296,7 +296,7 @@ TEST_CASE("container: a broker's data directory") {
 
 TEST_CASE("container: ZooKeeper") {
   check_mapping(Role::kZooKeeper, "", {
-    {"wurstmeister", "", "clientPort=2181\n4lw.commands.whitelist=*\nautopurge.purgeInterval=1\nlaunch client.address=127.0.0.1:2181"},
+    {"wurstmeister", "", "clientPort=2181\n4lw.commands.whitelist=conf,cons,crst,dirs,envi,gtmk,hash,isro,mntr,ruok,srst,srvr,stat,stmk\nautopurge.purgeInterval=1\nlaunch client.address=127.0.0.1:2181"},
     {"Confluent", "ZOOKEEPER_CLIENT_PORT=22181\nZOOKEEPER_SERVER_ID=2\nZOOKEEPER_SERVERS=a:2888:3888;b:2888:3888\nZOOKEEPER_JUTE_MAX_BUFFER=4096\n"
      "ZOOKEEPER_AUTOPURGE_SNAP_RETAIN_COUNT=5\nZOOKEEPER_SSL_OCPS=false\nZOOKEEPER_QUORUM_LISTEN_ON_ALL_IPS=true\n/var/lib/zookeeper/data/myid=1\n"
      "ZOOKEEPER_AUTH_PROVIDER_SASL=org.apache.zookeeper.server.auth.SASLAuthenticationProvider\nZOOKEEPER_GROUPS=1:2\nZOOKEEPER_WEIGHTS=1;1",
