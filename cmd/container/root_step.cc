@@ -39,7 +39,6 @@ using EntryNames = std::vector<std::string>;
 
 constexpr uid_t kImageUser = 1000;
 constexpr gid_t kImageGroup = 1000;
-constexpr const char* kImageMark = "/etc/kz-image";
 
 // Returns the variables whose name matches one of the patterns.
 std::map<std::string, std::string> variables_like(const char* patterns) {

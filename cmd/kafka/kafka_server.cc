@@ -290,7 +290,7 @@ int start(const Invocation& invocation, const Parsed&) {
   }
   if (arguments->file.empty() && !in_environment) return usage(invocation);
   // Report an invalid configuration as a plain message, before any file is created.
-  auto setup = read_broker_setup(arguments->file, arguments->overrides);
+  auto setup = read_broker_setup(arguments->file, arguments->overrides, variable_rule(invocation));
   if (!setup) return cannot_start(server::config_problems_text(setup.error()));
   if (!prepare_server_in_image(setup->kraft ? setup->kraft->dirs : setup->loaded.config.data_dirs)) return 1;
   if (setup->kraft) {
@@ -363,9 +363,27 @@ int stop(const Invocation& invocation, const Parsed&) {
   return signal_servers("kafka", find_servers(" kafka.Kafka ", {"kafka-server-start"}), process_variable("SIGNAL"));
 }
 
+// `written` holds the file.
+Fallible<void> check_variables_agree(const std::vector<std::string>& environment, config::ServerProperties written,
+                                     const config::ConfigMap& overrides) {
+  written.add("--override", overrides);
+  // The file may refer to the variable itself, as in ${env:KAFKA_BROKER_ID}. The caller reports an invalid reference.
+  config::ConfigMap resolved = written.values;
+  resolved.merge(config::config_from_environment(environment));
+  if (!resolve_variables(resolved)) resolved.clear();
+  std::erase_if(resolved, [&](const auto& entry) { return !written.values.contains(entry.first); });
+  const std::vector<std::string> lines = config::contradicting_variables(environment, written, resolved);
+  if (lines.empty()) return {};
+  return failure(fmt::format(
+      "the environment contradicts the configuration:\n  {}\nUnset these variables to keep the configuration, or write "
+      "their values into the file. To let variables override the file, run the command as `kz kafka-server-start` or "
+      "`kz storage`",
+      fmt::join(lines, "\n  ")));
+}
+
 // Merges the file, the environment and --override. Sets `warnings` to the file's lines that later ones override.
 Fallible<config::ServerProperties> merge_sources(const std::string& file, const config::ConfigMap& overrides,
-                                                 std::vector<std::string>& warnings) {
+                                                 VariableRule rule, std::vector<std::string>& warnings) {
   config::ServerProperties out;
   if (!file.empty()) {
     const auto text = storage::posix_fs().read_file(file);
@@ -377,7 +395,10 @@ Fallible<config::ServerProperties> merge_sources(const std::string& file, const 
     out.add(file, *properties);
     warnings = overridden_lines(file, *properties);
   }
-  out.add("environment", config::config_from_environment(environment_over(file)));
+  const std::vector<std::string> environment = environment_over(file);
+  if (rule == VariableRule::kMustAgree && !file.empty())
+    KZ_RETURN_IF_ERROR(check_variables_agree(environment, out, overrides));
+  out.add("environment", config::config_from_environment(environment));
   out.add("--override", overrides);
   KZ_RETURN_IF_ERROR(resolve_variables(out.values));
   return out;
@@ -385,18 +406,25 @@ Fallible<config::ServerProperties> merge_sources(const std::string& file, const 
 
 }  // namespace
 
-Fallible<config::ServerProperties> read_server_properties(const std::string& file, const config::ConfigMap& overrides) {
+VariableRule variable_rule(const Invocation& invocation) {
+  const bool by_script_name = !invocation.by_own_name() || invocation.script_name() == invocation.called_path;
+  return by_script_name && !storage::posix_fs().exists(kImageMark) ? VariableRule::kMustAgree : VariableRule::kOverride;
+}
+
+Fallible<config::ServerProperties> read_server_properties(const std::string& file, const config::ConfigMap& overrides,
+                                                          VariableRule rule) {
   std::vector<std::string> warnings;
-  return merge_sources(file, overrides, warnings);
+  return merge_sources(file, overrides, rule, warnings);
 }
 
 std::expected<BrokerSetup, std::vector<config::ConfigProblem>> read_broker_setup(const std::string& file,
-                                                                                 const config::ConfigMap& overrides) {
+                                                                                 const config::ConfigMap& overrides,
+                                                                                 VariableRule rule) {
   const auto reject = [](const std::string& message) {
     return std::unexpected(std::vector{config::ConfigProblem{"", 0, "", "", message}});
   };
   BrokerSetup out;
-  auto properties = merge_sources(file, overrides, out.overridden);
+  auto properties = merge_sources(file, overrides, rule, out.overridden);
   if (!properties) return reject("kafka-server-start: " + properties.error().text());
   out.environment = environment_over(file);
   if (const auto ignored = config::ignored_variables(out.environment); !ignored) return reject(ignored.error().text());
@@ -427,7 +455,8 @@ const Command kKafkaServerStartCommand{
         "KAFKA_* environment variables override the file, and --override overrides both. The variable name is KAFKA_ "
         "or KAFKA_CFG_ followed by the key in upper case, with _ for a dot, __ for an underscore and ___ for a dash: "
         "for example KAFKA_BROKER_ID. If KAFKA_ZOOKEEPER_CONNECT or KAFKA_PROCESS_ROLES is set, the file is "
-        "optional.\n\n"
+        "optional. Under the name kafka-server-start.sh and outside of kz's images, a variable that contradicts the "
+        "file stops the start.\n\n"
         "kz accepts KRaft configuration for a single node with process.roles=broker,controller. Format its directories "
         "with `kz storage` first. The node keeps its metadata in an embedded ZooKeeper that listens on no port, and "
         "does not open the controller listener.\n\n"

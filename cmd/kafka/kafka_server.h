@@ -19,12 +19,18 @@ struct BrokerSetup {
   std::vector<std::string> environment;    // the variables that were applied over the file, as NAME=value
   std::vector<std::string> overridden;     // warnings of the lines of the file that later lines override
 };
+// Whether a KAFKA_* variable may contradict the file.
+enum class VariableRule : uint8_t { kOverride, kMustAgree };
+// Apache's scripts ignore these variables, except in an image. So under their names, one may be a mere leftover.
+VariableRule variable_rule(const Invocation& invocation);
+
 // Merges the file ("" = none), the environment and --override, in increasing order of precedence.
-Fallible<config::ServerProperties> read_server_properties(const std::string& file, const config::ConfigMap& overrides);
+Fallible<config::ServerProperties> read_server_properties(const std::string& file, const config::ConfigMap& overrides,
+                                                          VariableRule rule);
 // Reads and validates everything that a broker needs to start: the file ("" = none), the environment, --override, and
 // the JAAS and TLS files for ZooKeeper. Creates no files. The error lists every problem found.
-std::expected<BrokerSetup, std::vector<config::ConfigProblem>> read_broker_setup(const std::string& file,
-                                                                                 const config::ConfigMap& overrides);
+std::expected<BrokerSetup, std::vector<config::ConfigProblem>> read_broker_setup(
+    const std::string& file, const config::ConfigMap& overrides, VariableRule rule = VariableRule::kOverride);
 
 extern const Command kKafkaServerStartCommand;
 extern const Command kKafkaServerStopCommand;

@@ -23,7 +23,8 @@ constexpr Option kStorageOptions[] = {
     {.name = "config",
      .kind = ArgKind::kString,
      .metavar = "CONFIG",
-     .help = "The node's server.properties. KAFKA_* environment variables override it. Required unless "
+     .help = "The node's server.properties. KAFKA_* environment variables override it, but under the name "
+             "kafka-storage.sh they must not contradict it. Required unless "
              "KAFKA_PROCESS_ROLES is set.",
      .short_name = 'c',
      .of_sub = "info|format"},
@@ -90,8 +91,9 @@ std::string zookeeper_mode_hint(const std::string& file) {
               : "use a file with process.roles=broker,controller, like the sample config/kraft/server.properties");
 }
 
-std::expected<config::KraftNode, ToolError> read_storage_config(const Parsed& parsed) {
-  KZ_TRY(const config::ServerProperties properties, or_terse_error(read_server_properties(parsed.get("config"), {})));
+std::expected<config::KraftNode, ToolError> read_storage_config(const Parsed& parsed, VariableRule rule) {
+  KZ_TRY(const config::ServerProperties properties,
+         or_terse_error(read_server_properties(parsed.get("config"), {}, rule)));
   if (!config::is_kraft_config(properties.values)) {
     if (!parsed.has("config")) return std::unexpected(message_only_error("argument --config/-c is required"));
     return std::unexpected(message_only_error(
@@ -149,9 +151,9 @@ std::expected<std::vector<sasl::ScramUser>, ToolError> read_scram_users(const Pa
   return users;
 }
 
-std::expected<int, ToolError> format_storage(const Parsed& parsed, Output& out) {
+std::expected<int, ToolError> format_storage(const Parsed& parsed, VariableRule rule, Output& out) {
   const std::string cluster_id = parsed.get("cluster-id");
-  KZ_TRY(const config::KraftNode node, read_storage_config(parsed));
+  KZ_TRY(const config::KraftNode node, read_storage_config(parsed, rule));
   KZ_RETURN_IF_ERROR(check_single_controller(parsed, node));
   KZ_RETURN_IF_ERROR(check_cluster_id(cluster_id));
   KZ_RETURN_IF_ERROR(check_release_version(parsed));
@@ -189,8 +191,8 @@ std::expected<int, ToolError> format_storage(const Parsed& parsed, Output& out) 
   return 0;
 }
 
-std::expected<int, ToolError> describe_storage(const Parsed& parsed, Output& out) {
-  KZ_TRY(const config::KraftNode node, read_storage_config(parsed));
+std::expected<int, ToolError> describe_storage(const Parsed& parsed, VariableRule rule, Output& out) {
+  KZ_TRY(const config::KraftNode node, read_storage_config(parsed, rule));
   storage::FileSystem& fs = storage::posix_fs();
   const auto found = server::inspect_node_storage(fs, node);
   std::vector<std::string> existing, problems;
@@ -232,7 +234,8 @@ int run_storage(const Invocation& invocation, const Parsed& parsed) {
     out.line(kafka::Uuid::random(rng).to_string());
     return finish_output(out, 0);
   }
-  const auto status = command == "format" ? format_storage(parsed, out) : describe_storage(parsed, out);
+  const VariableRule rule = variable_rule(invocation);
+  const auto status = command == "format" ? format_storage(parsed, rule, out) : describe_storage(parsed, rule, out);
   if (!status) return end_with_error(invocation, out, Format::kClassic, status.error(), print_terse_or_uncaught);
   return finish_output(out, *status);
 }

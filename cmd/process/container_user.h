@@ -9,6 +9,9 @@
 
 namespace kz::cmd {
 
+// This file exists only in kz's images.
+inline constexpr const char* kImageMark = "/etc/kz-image";
+
 // Is set in a process that was started as root and has dropped its privileges, and in its children.
 inline constexpr const char* kDroppedRootVariable = "KZ_DROPPED_ROOT";
 

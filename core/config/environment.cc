@@ -6,6 +6,7 @@
 
 #include "core/config/kafka_config.h"
 #include "core/config/legacy_listeners.h"
+#include "core/text/copy_mistakes.h"
 #include "core/text/text.h"
 
 namespace kz::config {
@@ -83,6 +84,39 @@ std::string applied_key_of_variable(std::string_view variable) {
   return is_legacy_listener_key(key) ? "" : key;
 }
 
+// Returns the keys that configure the same setting, in order of precedence.
+std::vector<std::string> names_of_setting(const std::string& key) {
+  const std::vector<std::string> groups[] = {{"log.retention.ms", "log.retention.minutes", "log.retention.hours"},
+                                             {"log.roll.ms", "log.roll.hours"},
+                                             {"log.roll.jitter.ms", "log.roll.jitter.hours"},
+                                             {"log.dirs", "log.dir"},
+                                             {"broker.id", "node.id"}};
+  for (const std::vector<std::string>& group : groups) {
+    if (std::ranges::count(group, key) > 0) return group;
+  }
+  if (const std::string_view base = listener_config_base(key); !base.empty()) return {key, std::string(base)};
+  return {key};
+}
+
+// Returns a text that is equal for all spellings and units of a value.
+std::string comparable_value(const std::string& key, const std::string& text) {
+  const ConfigKey* known = find_broker_or_listener_key(key);
+  if (known == nullptr) return std::string(trim(text));
+  const auto value = parse_config(*known, text);
+  if (!value) return std::string(trim(text));
+  const int64_t* number = std::get_if<int64_t>(&*value);
+  if (number == nullptr) return known->sensitive() ? std::string(trim(text)) : config_to_string(*value);
+  if (*number < 0 && key.starts_with("log.retention.")) return "-1";
+  // The keys in hours and minutes have 32 bits.
+  return std::to_string(*number * (key.ends_with(".hours") ? 3'600'000 : key.ends_with(".minutes") ? 60'000 : 1));
+}
+
+bool deletes_records(std::string_view key) {
+  constexpr std::string_view kKeys[] = {"log.retention.hours", "log.retention.bytes", "log.cleanup.policy",
+                                        "offsets.retention.minutes"};
+  return std::ranges::count(kKeys, key) > 0;
+}
+
 }  // namespace
 
 std::string key_of_variable(std::string_view variable) {
@@ -124,6 +158,39 @@ Fallible<std::vector<std::string>> ignored_variables(std::span<const std::string
                                  variable.name, dotted_name(variable.name), remedy));
     }
     out.emplace_back(variable.name);
+  }
+  std::ranges::sort(out);
+  return out;
+}
+
+std::vector<std::string> contradicting_variables(std::span<const std::string> environment,
+                                                 const ServerProperties& written, const ConfigMap& resolved) {
+  const ConfigMap applied = config_from_environment(environment);
+  std::vector<std::string> out;
+  for (const auto& [variable, value] : kafka_variables(environment)) {
+    const std::string key = applied_key_of_variable(variable);
+    if (key.empty() || applied.at(key) != value) continue;
+    if (written.origin.contains(key) && written.origin.at(key).first == "--override") continue;
+
+    const std::vector<std::string> names = names_of_setting(key);
+    const auto set =
+        std::ranges::find_if(names, [&](const std::string& name) { return written.values.contains(name); });
+    const bool is_set = set != names.end();
+    const std::string& other = is_set ? *set : names.back();
+    if (!is_set && !deletes_records(other)) continue;
+    const std::string shown = is_set ? written.values.at(other) : find_broker_key(other)->default_value;
+    const std::string own = comparable_value(key, std::string(value));
+    if (own == comparable_value(other, shown)) continue;
+    if (resolved.contains(other) && own == comparable_value(other, resolved.at(other))) continue;
+
+    std::string place = "the default, which the file does not change";
+    if (is_set) {
+      const auto& [file, line] = written.origin.at(other);
+      place = line > 0 ? fmt::format("{}:{}", file, line) : file;
+    }
+    const bool secret = password_key(key) || is_secret_key(key) || key.starts_with("config.providers.");
+    out.push_back(secret ? fmt::format("{} contradicts {} ({}); the values are secret", variable, other, place)
+                         : fmt::format("{}={} contradicts {}={} ({})", variable, value, other, shown, place));
   }
   std::ranges::sort(out);
   return out;

@@ -9,6 +9,7 @@
 
 #include "core/base/failure.h"
 #include "core/config/config_table.h"
+#include "core/config/dynamic_config.h"
 
 namespace kz::config {
 
@@ -26,5 +27,12 @@ ConfigMap config_from_environment(std::span<const std::string> environment);
 // Lists the KAFKA_* variables that config_from_environment ignores, except those that the start scripts use. Fails if
 // an ignored variable is a security setting of a container image, because the broker would run without that protection.
 Fallible<std::vector<std::string>> ignored_variables(std::span<const std::string> environment);
+
+// Returns one line for each variable that contradicts `written`, the file and --override. A key also contradicts
+// another name or unit of the same setting. A setting that deletes records contradicts its default if it is not
+// written. `resolved` has the written values after config.providers; the lines show only those in `written`, and no
+// secrets.
+std::vector<std::string> contradicting_variables(std::span<const std::string> environment,
+                                                 const ServerProperties& written, const ConfigMap& resolved);
 
 }  // namespace kz::config

@@ -64,6 +64,37 @@ def test_container_variables_configure_a_broker(dev, tmp_path):
         p.stop()
 
 
+@pytest.mark.parametrize("script", ["kafka-server-start.sh", "kafka-server-start", "kafka-storage.sh"])
+def test_under_a_script_name_a_variable_must_not_contradict_the_file(dev, tmp_path, script):
+    path = tmp_path / "server.properties"
+    path.write_text("log.retention.hours=-1\nssl.key.password=hush1\n")
+    (tmp_path / script).symlink_to(dev.kz)
+    arguments = ("info", "--config", path) if "storage" in script else (path,)
+    env = {"KAFKA_LOG_RETENTION_MS": "5000", "KAFKA_SSL_KEY_PASSWORD": "hush2"}
+    p = kzlib.run(tmp_path / script, *arguments, env=env, check=1)
+    assert f"KAFKA_LOG_RETENTION_MS=5000 contradicts log.retention.hours=-1 ({path}:1)" in p.stderr
+    assert "KAFKA_SSL_KEY_PASSWORD contradicts" in p.stderr and "hush" not in p.stdout + p.stderr
+
+
+def test_a_variable_that_agrees_with_the_file_or_adds_to_it_applies(dev, tmp_path):
+    path = tmp_path / "server.properties"
+    path.write_text(
+        f"zookeeper.connect={dev.zookeeper}\nlog.retention.hours=${{env:KAFKA_LOG_RETENTION_HOURS}}\n"
+        "config.providers=env\nconfig.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider\n"
+    )
+    (tmp_path / "kafka-server-start.sh").symlink_to(dev.kz)
+    env = {"KAFKA_LOG_RETENTION_HOURS": "24", "KAFKA_NUM_PARTITIONS": "many"}
+    p = kzlib.run(tmp_path / "kafka-server-start.sh", path, env=env, check=1)
+    assert "num.partitions=many" in p.stderr and "contradicts" not in p.stderr
+
+
+def test_under_its_own_name_a_variable_overrides_the_file(dev, tmp_path):
+    path = tmp_path / "server.properties"
+    path.write_text(f"zookeeper.connect={dev.zookeeper}\nnum.partitions=2\n")
+    p = kzlib.run(dev.kz, "kafka-server-start", path, env={"KAFKA_NUM_PARTITIONS": "many"}, check=1)
+    assert "num.partitions=many" in p.stderr and "contradicts" not in p.stderr
+
+
 def test_invalid_container_variable_is_reported(dev, tmp_path):
     path = broker_file(dev, tmp_path, kzlib.free_port())
     p = kzlib.run(dev.kz, "kafka-server-start", path, env={"KAFKA_NUM_PARTITIONS": "many"}, check=1)
