@@ -10,10 +10,15 @@ KafkaConfig cap_internal_replication(KafkaConfig config, int32_t live_brokers) {
   if (config.offsets_topic_replication_factor > cap)
     config.offsets_topic_replication_factor = static_cast<int16_t>(cap);
   if (config.transaction_state_log_replication_factor > cap) {
+    config.transaction_state_log_min_isr = capped_transaction_min_isr(config, cap);
     config.transaction_state_log_replication_factor = static_cast<int16_t>(cap);
-    config.transaction_state_log_min_isr = std::min(config.transaction_state_log_min_isr, std::max(1, cap - 1));
   }
   return config;
+}
+
+int32_t capped_transaction_min_isr(const KafkaConfig& config, int32_t replicas) {
+  if (replicas >= config.transaction_state_log_replication_factor) return config.transaction_state_log_min_isr;
+  return std::min(config.transaction_state_log_min_isr, std::max(1, replicas - 1));
 }
 
 }  // namespace kz::config

@@ -14,5 +14,7 @@ inline constexpr std::string_view kCapInternalReplicationKey = "kz.internal.topi
 // Returns `config` with the replication that applies to an internal topic created now. It is never capped below
 // default.replication.factor or min.insync.replicas, because these show that more brokers are expected.
 KafkaConfig cap_internal_replication(KafkaConfig config, int32_t live_brokers);
+// The min.insync.replicas of a __transaction_state that has this many replicas.
+int32_t capped_transaction_min_isr(const KafkaConfig& config, int32_t replicas);
 
 }  // namespace kz::config

@@ -159,7 +159,8 @@ AdminManager::AdminManager(Broker& broker, Controller& controller, ConfigChanges
       executor_(executor),
       rng_(rng),
       log_("kafka.server.ZkAdminManager", fmt::format("Admin Manager on Broker {}", broker.id())),
-      configs_(broker, changes, zk, executor, log_) {}
+      configs_(broker, changes, zk, executor, log_),
+      capped_topics_(broker, controller, configs_, zk, executor, log_) {}
 
 AdminManager::~AdminManager() {
   for (Waiter& w : waiters_) executor_.cancel(w.timer);
@@ -227,6 +228,7 @@ Future<AdminManager::TopicNames> AdminManager::wait_for(MetadataCondition condit
 }
 
 void AdminManager::on_metadata() {
+  capped_topics_.on_metadata();
   std::vector<Waiter> ready;
   for (auto it = waiters_.begin(); it != waiters_.end();) {
     if (unsatisfied(it->condition).empty()) {
@@ -463,6 +465,10 @@ Task<ApiError> AdminManager::write_topic(const NewTopic& topic, kafka::Uuid id, 
   std::vector<ZkOp> ops;
   ops.push_back(ZkOp::create(zkpath::topic(topic.name), zkdata::encode_topic(node)));
   ops.push_back(ZkOp::create(zkpath::config("topics", topic.name), zkdata::encode_config(topic.configs)));
+  if (broker_.config().kz_internal_topics_replication_cap && kafka::is_internal_topic(topic.name) &&
+      !auto_creating_.contains(topic.name)) {
+    ops.push_back(keep_replication_factor(topic.name));
+  }
 
   ZkCode code = ZkCode::kBadVersion;
   for (int tries = 0; tries < kTopicWriteTriesMax; ++tries) {
@@ -532,8 +538,10 @@ Task<std::vector<ErrorCode>> AdminManager::run_auto_creation(std::vector<std::st
     // Clients repeat their Metadata requests, so the topic's creation may be in flight already.
     if (!auto_creating_.insert(topics[i]).second) continue;
     if (topic.replication_factor < configured_factor) {
-      log_.warn("Creating {} with replication factor {}, because only {} brokers are live. To wait for more, set {}",
-                topics[i], topic.replication_factor, brokers, auto_replication_key(topics[i]));
+      log_.warn(
+          "Creating {} with replication factor {}, because only {} brokers are live. It gains replicas as "
+          "more brokers join. To wait for them instead, set {}",
+          topics[i], topic.replication_factor, brokers, auto_replication_key(topics[i]));
     }
     creatable.push_back(std::move(topic));
     code_indexes.push_back(i);

@@ -21,6 +21,7 @@
 #include "core/base/log.h"
 #include "core/base/rng.h"
 #include "core/base/task.h"
+#include "core/broker/admin/capped_topics.h"
 #include "core/broker/admin/config_admin_manager.h"
 #include "core/broker/admin/topic_admin.h"
 #include "core/broker/admin/topic_rules.h"
@@ -133,6 +134,7 @@ class AdminManager final : public TopicAdmin {
   TopicNames auto_creating_;
   Guarded<std::string> registration_error_;
   ConfigAdminManager configs_;
+  CappedTopics capped_topics_;
   TaskSet tasks_{executor_};
   Lifetime lifetime_;
 };

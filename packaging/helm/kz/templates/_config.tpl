@@ -43,6 +43,10 @@
   "transaction.state.log.replication.factor" $factor
   "min.insync.replicas" $minIsr
   "transaction.state.log.min.isr" $minIsr }}
+{{- /* The internal topics gain replicas when the factors rise with kafka.replicas. */}}
+{{- if not (pick .Values.kafka.config "offsets.topic.replication.factor" "transaction.state.log.replication.factor") }}
+{{- $_ := set $defaults "kz.internal.topics.replication.cap" "true" }}
+{{- end }}
 {{- $security := include "kz.security" . }}
 {{- $external := .Values.kafka.external.enabled }}
 {{- $fixed := dict
