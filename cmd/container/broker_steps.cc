@@ -8,15 +8,11 @@
 #include "cmd/container/messages.h"
 #include "cmd/container/probes.h"
 #include "cmd/environment/config_providers.h"
-#include "cmd/kafka/common/scram_salt.h"
 #include "cmd/kafka/common/znodes.h"
 #include "cmd/run_command.h"
 #include "core/admin/topics.h"
 #include "core/base/failure.h"
-#include "core/bytes/base64.h"
 #include "core/kafka/uuid.h"
-#include "core/kafka/znode/paths.h"
-#include "core/sasl/scram.h"
 #include "core/text/number.h"
 #include "core/text/text.h"
 #include "storage/fs.h"
@@ -26,8 +22,6 @@ namespace {
 
 constexpr std::chrono::minutes kStepTimeout{10};  // wurstmeister's default for KAFKA_CREATE_TOPICS
 constexpr int32_t kStepTimeoutMs = std::chrono::milliseconds(kStepTimeout).count();
-
-bool is_kraft_style(const ServerPlan& broker) { return !value_of(broker.config, "process.roles").empty(); }
 
 bool is_formatted(const std::string& directory) { return storage::posix_fs().exists(directory + "/meta.properties"); }
 
@@ -41,77 +35,6 @@ std::expected<std::unique_ptr<Znodes>, ToolError> open_zookeeper(const std::stri
   constexpr int32_t kSessionMs = 18000;
   return Znodes::open(connect, std::move(properties), lower(trim(values["zookeeper.set.acl"])) == "true", kSessionMs,
                       kStepTimeoutMs);
-}
-
-// Runs in this process, which keeps the passwords out of any command line.
-int format_node(const ServerPlan& broker) {
-  Rng rng(random_seed());
-  std::string id = value_of(broker.launch, kClusterId);
-  for (const std::string& directory : broker_directories(broker.config)) {
-    const std::string stored =
-        value_of(read_settings_file(directory + "/meta.properties").value_or(Settings()), "cluster.id");
-    if (stored.empty()) continue;
-    if (!id.empty() && id != stored) {
-      print_message(log::Level::kWarn,
-                    fmt::format("Ignoring the cluster id {}: {} belongs to {}", id, directory, stored));
-    }
-    id = stored;
-  }
-  const Settings users = with_prefix(broker.launch, kScramPrefix);
-  if (std::ranges::all_of(broker_directories(broker.config), is_formatted)) {
-    if (!users.empty()) {
-      print_message(log::Level::kWarn,
-                    "SCRAM users from variables are stored only at the first start; change them with kafka-configs");
-    }
-    return 0;
-  }
-  Invocation format{find_command("kafka-storage"),
-                    "kafka-storage",
-                    "kafka-storage",
-                    {"format", "--ignore-formatted", "--config", server_file(kBrokerFile),
-                     "--cluster-id=" + (id.empty() ? kafka::Uuid::random(rng).to_string() : id)}};
-  for (const auto& [name, password] : users) {
-    for (const sasl::ScramMechanism mechanism : sasl::kScramMechanisms) {
-      // The option's syntax has no way to escape a comma in a password.
-      const std::string salt = scram_salt();
-      const std::string salted = sasl::salted_password(mechanism, password.value, salt, sasl::kScramIterationsMin);
-      format.args.push_back(fmt::format(R"(--add-scram={}=[name="{}",salt={},saltedpassword={}])",
-                                        sasl::scram_name(mechanism), name, to_base64(salt), to_base64(salted)));
-    }
-  }
-  const int status = run_command(format);
-  if (status != 0 && !broker.config.contains("controller.quorum.voters")) {
-    print_message(
-        log::Level::kError,
-        fmt::format("If this node is the only controller, set KAFKA_CONTROLLER_QUORUM_VOTERS={}@localhost:9093",
-                    value_of(broker.config, "node.id")));
-  }
-  return status;
-}
-
-Done store_scram_users(const ServerPlan& broker) {
-  const std::string connect = value_of(broker.config, "zookeeper.connect");
-  if (const size_t chroot = connect.find('/'); chroot != std::string::npos) {
-    KZ_TRY(const auto root, open_zookeeper(connect.substr(0, chroot), broker.config));
-    root->create(connect.substr(chroot), "");  // if this fails, so does the next write
-  }
-  KZ_TRY(const auto znodes, open_zookeeper(connect, broker.config));
-  for (const auto& [name, password] : with_prefix(broker.launch, kScramPrefix)) {
-    const std::string entity = zkpath::sanitize(name);
-    KZ_TRY(const config::ConfigMap before, znodes->config("users", entity));
-    config::ConfigMap stored = before;
-    for (const sasl::ScramMechanism mechanism : sasl::kScramMechanisms) {
-      // Keeping the salt leaves the znode unchanged, and does not break a login that is in progress.
-      std::string& text = stored[std::string(sasl::scram_name(mechanism))];
-      const auto old = sasl::decode_scram_credential(text);
-      const std::string salt = old ? old->salt : scram_salt();
-      const std::string salted = sasl::salted_password(mechanism, password.value, salt, sasl::kScramIterationsMin);
-      text = sasl::encode_scram_credential(
-          sasl::make_scram_credential(mechanism, salted, salt, sasl::kScramIterationsMin));
-    }
-    if (stored != before) KZ_RETURN_IF_ERROR(znodes->change_config("users", entity, before, stored));
-  }
-  return {};
 }
 
 // `specification` is the value of a kTopicPrefix entry.
@@ -189,16 +112,35 @@ Settings with_prefix(const Settings& launch, const std::string& prefix) {
   return out;
 }
 
-bool needs_preparation(const ServerPlan& broker) {
-  return is_kraft_style(broker) || !with_prefix(broker.launch, kScramPrefix).empty();
-}
+bool is_kraft_style(const ServerPlan& broker) { return !value_of(broker.config, "process.roles").empty(); }
 
-int prepare_broker(const ServerPlan& broker) {
-  if (is_kraft_style(broker)) return format_node(broker);
-  print_message(log::Level::kInfo,
-                "Storing the SCRAM users in ZooKeeper at " + value_of(broker.config, "zookeeper.connect"));
-  const Done stored = store_scram_users(broker);
-  return stored ? 0 : print_failure("Cannot store the SCRAM users: " + stored.error().message);
+int format_node(const ServerPlan& broker) {
+  Rng rng(random_seed());
+  std::string id = value_of(broker.launch, kClusterId);
+  for (const std::string& directory : broker_directories(broker.config)) {
+    const std::string stored =
+        value_of(read_settings_file(directory + "/meta.properties").value_or(Settings()), "cluster.id");
+    if (stored.empty()) continue;
+    if (!id.empty() && id != stored) {
+      print_message(log::Level::kWarn,
+                    fmt::format("Ignoring the cluster id {}: {} belongs to {}", id, directory, stored));
+    }
+    id = stored;
+  }
+  if (std::ranges::all_of(broker_directories(broker.config), is_formatted)) return 0;
+  const Invocation format{find_command("kafka-storage"),
+                          "kafka-storage",
+                          "kafka-storage",
+                          {"format", "--ignore-formatted", "--config", server_file(kBrokerFile),
+                           "--cluster-id=" + (id.empty() ? kafka::Uuid::random(rng).to_string() : id)}};
+  const int status = run_command(format);
+  if (status != 0 && !broker.config.contains("controller.quorum.voters")) {
+    print_message(
+        log::Level::kError,
+        fmt::format("If this node is the only controller, set KAFKA_CONTROLLER_QUORUM_VOTERS={}@localhost:9093",
+                    value_of(broker.config, "node.id")));
+  }
+  return status;
 }
 
 int create_topics(const ServerPlan& broker, const std::string& ready_url) {

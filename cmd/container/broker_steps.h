@@ -10,10 +10,9 @@ namespace kz::cmd::container {
 // The log directories and the metadata directory.
 std::vector<std::string> broker_directories(const Settings& config);
 
-// Whether prepare_broker() has anything to do.
-bool needs_preparation(const ServerPlan& broker);
-// Formats the directories of a KRaft-style node, and stores the SCRAM users. Waits for ZooKeeper if necessary.
-int prepare_broker(const ServerPlan& broker);
+bool is_kraft_style(const ServerPlan& broker);
+// Formats the directories of a KRaft-style node, unless they are formatted.
+int format_node(const ServerPlan& broker);
 
 // The entries of `launch` whose keys start with the prefix, without it.
 Settings with_prefix(const Settings& launch, const std::string& prefix);

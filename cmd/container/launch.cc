@@ -11,6 +11,7 @@
 #include "cmd/container/mapping/data_directories.h"
 #include "cmd/container/mapping/mapper.h"
 #include "cmd/container/messages.h"
+#include "cmd/container/scram_users.h"
 #include "cmd/container/supervisor.h"
 #include "cmd/container/system_host.h"
 #include "cmd/environment/system_properties.h"
@@ -104,13 +105,16 @@ void run_init_scripts(Supervisor& supervisor, const std::string& data_directory)
 }
 
 void start_broker(Supervisor& supervisor, const ServerPlan& broker, const ReadinessEndpoint& readiness) {
-  if (needs_preparation(broker)) supervisor.run_step(in_environment_of(broker, [&] { return prepare_broker(broker); }));
+  if (is_kraft_style(broker)) supervisor.run_step(in_environment_of(broker, [&] { return format_node(broker); }));
   if (const auto directories = broker_directories(broker.config); !directories.empty()) {
     run_init_scripts(supervisor, directories[0]);
   }
+  if (follows_users(broker)) supervisor.run_step(in_environment_of(broker, [&] { return apply_users(broker); }));
   std::vector<std::string> arguments{"kafka-server-start", server_file(kBrokerFile)};
   arguments.insert(arguments.end(), readiness.overrides.begin(), readiness.overrides.end());
   supervisor.start_server(in_environment_of(broker, [&] { return exec_kz(arguments); }));
+  if (needs_confirmation(broker))
+    supervisor.start_helper(in_environment_of(broker, [&] { return confirm_users(broker); }));
   if (!with_prefix(broker.launch, kTopicPrefix).empty()) {
     supervisor.start_helper(in_environment_of(broker, [&] { return create_topics(broker, readiness.url); }));
   }

@@ -41,8 +41,8 @@ void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const Zno
 }
 
 bool znode_holds_secrets(std::string_view full_path) {
-  return full_path.contains("/config/users/") || full_path.contains("/config/brokers/") ||
-         full_path.contains("/delegation_token/tokens/");
+  return full_path.contains("/config/users/") || full_path.contains("/config/users-declared/") ||
+         full_path.contains("/config/brokers/") || full_path.contains("/delegation_token/tokens/");
 }
 
 std::string child_path(const std::string& parent, const std::string& name) {

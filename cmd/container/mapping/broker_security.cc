@@ -187,6 +187,15 @@ void map_sasl_users(Mapper& mapper, ServerPlan& broker, const Endpoints& listene
   Settings& config = broker.config;
   const std::vector<Login> clients = take_logins(mapper, "KAFKA_CLIENT_USERS", "KAFKA_CLIENT_PASSWORDS");
   std::optional<Login> own = take_login(mapper, "KAFKA_INTER_BROKER_USER", "KAFKA_INTER_BROKER_PASSWORD");
+  const auto shared = mapper.take({"KZ_USERS_SOURCE"}), reset = mapper.take({"KZ_RESET_USERS"});
+  if (std::ranges::any_of(listeners, uses_sasl)) {
+    broker.launch[kUsersSource] = shared.value_or(Setting{kOwnUsers, kDefaultSource});
+    if (reset) broker.launch[kUsersToReplace] = *reset;
+  }
+  for (const std::string& name : split_list(reset ? reset->value : "", ",; ")) {
+    if (std::ranges::count(clients, name, &Login::first) == 0 && !(own && own->first == name))
+      mapper.warn("Ignoring {} in KZ_RESET_USERS, because no variable declares that user", name);
+  }
   if (clients.empty() && !own) return;
   const char* given = clients.empty() ? "KAFKA_INTER_BROKER_USER" : "KAFKA_CLIENT_USERS";
   if (std::ranges::none_of(listeners, uses_sasl)) {

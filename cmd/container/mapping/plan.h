@@ -21,12 +21,17 @@ inline constexpr const char* kJvmFlags = "jvm.flags";              // -D options
 inline constexpr const char* kClusterId = "cluster.id";            // for kafka-storage format
 inline constexpr const char* kTopicPrefix = "topic.";              // + name = partitions:replicas[:cleanup.policy]
 inline constexpr const char* kScramPrefix = "scram.password.";     // + user name
+inline constexpr const char* kUsersSource = "users.source";        // present if a listener uses SASL
+inline constexpr const char* kUsersToReplace = "users.reset";      // a list of user names
 inline constexpr const char* kMyId = "myid";                       // to be written to dataDir
 inline constexpr const char* kMountedFile = "config.file";         // the server runs on this file instead
 inline constexpr const char* kClientAddress = "client.address";    // host:port, for the health check
 inline constexpr const char* kClientUsesTls = "client.uses.tls";   // present if that port requires TLS
 inline constexpr const char* kConsoleUser = "login.user";          // the console's administrator
 inline constexpr const char* kConsolePassword = "login.password";  // if empty, a random one is generated
+
+// The value of kUsersSource for a broker whose variables may differ from those of the others.
+inline constexpr const char* kOwnUsers = "broker";
 
 // The source of a value that nobody set.
 inline constexpr const char* kDefaultSource = "default";

@@ -6,7 +6,6 @@
 #include "net/lookup.h"
 
 namespace kz::server {
-namespace {
 
 std::unique_ptr<Connector> make_zookeeper_connector(net::Reactor& reactor, const BrokerOptions& options,
                                                     const config::KafkaConfig& config) {
@@ -21,8 +20,6 @@ std::unique_ptr<Connector> make_zookeeper_connector(net::Reactor& reactor, const
   tcp.tls = options.zookeeper_tls;
   return std::make_unique<net::TcpConnector>(reactor, std::move(tcp));
 }
-
-}  // namespace
 
 broker::ZkClientPort::Config zookeeper_of(const config::KafkaConfig& config, const BrokerOptions& options) {
   broker::ZkClientPort::Config zk;

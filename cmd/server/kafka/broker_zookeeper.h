@@ -22,6 +22,9 @@ namespace kz::server {
 
 // Returns the configuration of the broker's ZooKeeper client.
 broker::ZkClientPort::Config zookeeper_of(const config::KafkaConfig& config, const BrokerOptions& options);
+// Returns the connector of that client. Call it on `reactor`.
+std::unique_ptr<Connector> make_zookeeper_connector(net::Reactor& reactor, const BrokerOptions& options,
+                                                    const config::KafkaConfig& config);
 
 class BrokerZooKeeper {
  public:

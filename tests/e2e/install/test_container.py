@@ -11,11 +11,13 @@ import pytest
 
 import kzlib
 from kzlib import jmx
+from kzlib.kafka import transactions
 from kzlib.security import certs, kerberos
 from kzlib.system import namespaces
 from kzlib.zookeeper import zklib
 
 PATH = "/kz-bin:/usr/sbin:/usr/bin"
+SCRAM_MODULE = "org.apache.kafka.common.security.scram.ScramLoginModule"
 CONFLUENT = "/etc/confluent/docker"
 BITNAMI_CHECK = "/opt/bitnami/scripts/zookeeper/healthcheck.sh"
 ENTER = """root=$1; shift
@@ -285,6 +287,163 @@ def test_three_confluent_brokers(kz, box, zookeeper):
     assert "[0, 1]" in kzlib.run(kz, "zk-cli", "-server", connect, "ls", "/brokers/ids").stdout
     assert brokers[2].health().returncode == 1
     assert [broker.stop() for broker in brokers[:2]] == [143, 143]
+
+
+def replica_counts(kz, port, topic):
+    """The sizes of the topic's replica lists and ISRs."""
+    return {len(ids.split(",")) for ids in re.findall(r"(?:\tReplicas|Isr): ([\d,]+)", describe(kz, port, topic))}
+
+
+@pytest.mark.slow
+def test_capped_internal_topics_gain_replicas(kz, box, zookeeper):
+    ports, connect = [kzlib.free_port() for _ in range(3)], zookeeper + "/growing"
+    offsets, states = "__consumer_offsets", "__transaction_state"
+
+    def start(number):
+        env = {
+            "KAFKA_ZOOKEEPER_CONNECT": connect,
+            "KAFKA_BROKER_ID": number,
+            **advertised(ports[number]),
+            "KAFKA_GROUP_INITIAL_REBALANCE_DELAY_MS": 0,
+            "KAFKA_OFFSETS_TOPIC_NUM_PARTITIONS": 2,
+            "KAFKA_TRANSACTION_STATE_LOG_NUM_PARTITIONS": 2,
+            "KAFKA_CONTROLLED_SHUTDOWN_ENABLE": "false",
+        }
+        return box().start(f"{CONFLUENT}/run", env)
+
+    def await_replicas(topic, count):
+        first.wait_for(f"{count} replicas of {topic}", lambda: replica_counts(kz, ports[0], topic) == {count})
+
+    first = start(0)
+    produce(kz, ports[0], "one")
+    assert consume(kz, ports[0]) == "one\n"
+    transactions.producer(f"localhost:{ports[0]}", "id")
+    await_replicas(offsets, 1)
+    await_replicas(states, 1)
+
+    second = start(1)
+    await_replicas(offsets, 2)
+    await_replicas(states, 2)
+    assert "min.insync.replicas=1" in describe(kz, ports[0], states)
+    recorded = "zk-cli", "-server", connect, "get", f"/brokers/topics/{offsets}/kz_replicas"
+    first.wait_for("the record of the factor", lambda: "2" in kzlib.run(kz, *recorded).stdout.splitlines())
+    lower = "--topic", offsets, "--replication-factor", 1, "--max-disk-usage", 100, "--yes"
+    kzlib.run(kz, "rebalance", "-b", f"localhost:{ports[0]}", *lower, check=0)
+    await_replicas(offsets, 1)
+
+    third = start(2)
+    await_replicas(states, 3)
+    first.wait_for("the minimum ISR", lambda: "min.insync.replicas=2" in describe(kz, ports[0], states))
+    assert replica_counts(kz, ports[0], offsets) == {1}
+    assert [broker.stop() for broker in (third, second, first)] == [143] * 3
+
+
+def test_an_internal_topic_keeps_the_factor_of_its_creator(kz, box, zookeeper):
+    ports = [kzlib.free_port() for _ in range(2)]
+    env = {
+        "KAFKA_ZOOKEEPER_CONNECT": zookeeper + "/chosen",
+        "KAFKA_TRANSACTION_STATE_LOG_NUM_PARTITIONS": 1,
+        "KAFKA_CONTROLLED_SHUTDOWN_ENABLE": "false",
+    }
+    first = box().start(f"{CONFLUENT}/run", {**env, **advertised(ports[0])})
+    create = "--create", "--topic", "__consumer_offsets", "--partitions", 1, "--replication-factor", 1
+    kzlib.run(kz, "topics", "-b", f"localhost:{ports[0]}", *create, check=0)
+    transactions.producer(f"localhost:{ports[0]}", "id")
+    second = box().start(f"{CONFLUENT}/run", {**env, **advertised(ports[1])})
+    first.wait_for("the second replica", lambda: replica_counts(kz, ports[0], "__transaction_state") == {2})
+    assert replica_counts(kz, ports[0], "__consumer_offsets") == {1}
+    assert [second.stop(), first.stop()] == [143, 143]
+
+
+class ScramBroker:
+    """A broker with a SCRAM listener for clients, and one without logins for the brokers and the administrator."""
+
+    def __init__(self, kz, container, **env):
+        self.kz, self.box, self.port, self.internal = kz, container, kzlib.free_port(), kzlib.free_port()
+        self.env = {
+            "KAFKA_ADVERTISED_LISTENERS": f"CLIENT://localhost:{self.port},INTERNAL://localhost:{self.internal}",
+            "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP": "CLIENT:SASL_PLAINTEXT,INTERNAL:PLAINTEXT",
+            "KAFKA_SASL_ENABLED_MECHANISMS": "SCRAM-SHA-512",
+            "KAFKA_LISTENER_NAME_CLIENT_SCRAM___SHA___512_SASL_JAAS_CONFIG": f"{SCRAM_MODULE} required;",
+            **env,
+        }
+
+    def variables(self, users):
+        return {**self.env, "KAFKA_CLIENT_USERS": ",".join(users), "KAFKA_CLIENT_PASSWORDS": ",".join(users.values())}
+
+    def stop(self):
+        if self.box.process and self.box.process.alive():
+            assert self.box.stop() == 143
+
+    def restart(self, users, **env):
+        self.stop()
+        self.box.start("/etc/kafka/docker/run", {**self.variables(users), **env})
+
+    def set_password(self, user, password):
+        change = "--alter", "--user", user, "--add-config", f"SCRAM-SHA-512=[password={password}]"
+        kzlib.run(self.kz, "configs", "-b", f"localhost:{self.internal}", *change, check=0)
+
+    def accepts(self, user, password):
+        file = self.box.root.with_name("client")
+        file.write_text(
+            "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=SCRAM-SHA-512\n"
+            f'sasl.jaas.config={SCRAM_MODULE} required username="{user}" password="{password}";\n'
+        )
+        result = kzlib.run(self.kz, "topics", "-b", f"localhost:{self.port}", "--command-config", file, "--list")
+        assert result.returncode == 0 or "uthenticat" in result.stderr, result.stderr
+        return result.returncode == 0
+
+
+@pytest.mark.parametrize("mode", ["single", "configured-id", "generated-id"])
+def test_users_follow_the_variables(kz, box, zookeeper, mode):
+    env = {} if mode == "single" else {"KAFKA_ZOOKEEPER_CONNECT": f"{zookeeper}/{mode}"}
+    broker = ScramBroker(kz, box(), **env, KAFKA_BROKER_ID=1 if mode == "configured-id" else "")
+    broker.restart({"app": "hush1", "gone": "hush2"})
+    assert broker.accepts("app", "hush1") and broker.accepts("gone", "hush2")
+    broker.set_password("other", "hush3")
+
+    broker.restart({"app": "hush4"})
+    assert broker.accepts("app", "hush4") and broker.accepts("other", "hush3")
+    assert not broker.accepts("app", "hush1") and not broker.accepts("gone", "hush2")
+    assert "Removed the SCRAM user gone" in broker.box.log() and "hush" not in broker.box.log()
+
+    broker.restart({})
+    assert broker.accepts("other", "hush3") and not broker.accepts("app", "hush4")
+    broker.stop()
+
+
+def test_a_password_that_no_variable_has_set_stops_the_start(kz, box):
+    broker = ScramBroker(kz, box())
+    broker.restart({})
+    broker.set_password("app", "hush1")
+    broker.stop()
+    stopped = broker.box.run("/etc/kafka/docker/run", broker.variables({"app": "hush2"}), check=1).stdout
+    assert "password of app differs" in stopped and "KZ_RESET_USERS=app" in stopped and "hush" not in stopped
+    broker.restart({"app": "hush2"}, KZ_RESET_USERS="app")
+    assert broker.accepts("app", "hush2") and not broker.accepts("app", "hush1")
+    broker.stop()
+
+
+@pytest.mark.slow
+def test_a_user_stays_until_the_last_broker_has_dropped_it(kz, box, zookeeper):
+    brokers = [ScramBroker(kz, box(), KAFKA_ZOOKEEPER_CONNECT=zookeeper + "/rolling") for _ in range(2)]
+    for broker, number in zip(brokers, (1001, 1002)):
+        broker.restart({"app": "old", "gone": "x"})
+        record = "zk-cli", "-server", zookeeper, "get", "/rolling/config/users-declared/gone"
+        broker.box.wait_for("its declaration", lambda: f"broker.{number}" in kzlib.run(kz, *record).stdout)
+    brokers[0].restart({"app": "new"})
+    brokers[1].restart({"app": "old", "gone": "x"})
+    assert all(broker.accepts("app", "new") and broker.accepts("gone", "x") for broker in brokers)
+    brokers[1].restart({"app": "new"})
+    brokers[0].box.wait_for("the removal", lambda: not brokers[0].accepts("gone", "x"))
+    for broker in brokers:
+        broker.stop()
+
+
+def test_zookeeper_without_variables_allows_no_word_that_lists_znodes(box):
+    printed = box().run("kz container print zookeeper", check=0).stdout
+    words = re.search(r"^4lw.commands.whitelist=(\S+)", printed, re.M)[1].split(",")
+    assert {"stat", "ruok", "conf"} <= set(words) and not {"*", "dump", "wchc", "wchp", "wchs"} & set(words)
 
 
 def test_a_bitnami_broker_with_tls_and_scram(kz, box, tmp_path):
@@ -1090,8 +1249,7 @@ def test_cub_and_dub(kz, dev, tmp_path):
         web.stop()
 
 
-def test_brokers_that_start_together_store_the_same_scram_user(kz, tmp_path):
-    """`kz container` stores users with the same code as `kz configs --zookeeper`."""
+def test_tools_that_run_together_store_the_same_scram_user(kz, tmp_path):
     server = zklib.ZkServer(kz, tmp_path).start()
     try:
         server.process.kill(signal.SIGSTOP)

@@ -230,6 +230,9 @@ TEST_CASE("container: a broker's security") {
      "listener.name.sasl_ssl.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required "
      "username=\"i\" password=\"s\" user_a=\"x\\\"y\" user_b=\"z\" user_i=\"s\";\nsasl.mechanism.inter.broker.protocol=PLAIN\n"
      "launch scram.password.b=z\nlaunch scram.password.i=s"},
+    {"no users, after the last one was removed", "", "launch users.source=broker"},
+    {"a reset", "KAFKA_CLIENT_USERS=a\nKAFKA_CLIENT_PASSWORDS=x\nKZ_RESET_USERS=a,b\nKZ_USERS_SOURCE=s",
+     "launch users.reset=a,b\nlaunch users.source=s\nwarning: Ignoring b in KZ_RESET_USERS\n!warning: Ignoring a"},
     {"a missing password", "KAFKA_CLIENT_USERS=a,b\nKAFKA_CLIENT_PASSWORDS=x", "error: KAFKA_CLIENT_USERS has 2 entries"},
     {"a login to ZooKeeper", "KAFKA_ZOOKEEPER_PROTOCOL=SASL_SSL\nKAFKA_ZOOKEEPER_USER=u\nKAFKA_ZOOKEEPER_PASSWORD=p\n/bitnami/kafka/config/certs/zookeeper.truststore.jks",
      "file /etc/kafka/kz-kafka.jaas: Client {\nlaunch jvm.flags=-Djava.security.auth.login.config=/etc/kafka/kz-kafka.jaas\n"
