@@ -74,6 +74,31 @@ def test_pods_are_spread_over_nodes_and_zones():
         assert pod["topologySpreadConstraints"][0]["labelSelector"] == workload["selector"]
 
 
+def test_internal_topics_grow_unless_a_factor_is_set():
+    def cap(config):
+        data = render({"kafka": {"config": config}})["ConfigMap", "kz-kafka"]["data"]
+        return settings(data["server.properties"]).get("kz.internal.topics.replication.cap")
+
+    assert [cap({}), cap({"offsets.topic.replication.factor": 2})] == ["true", None]
+
+
+def test_a_broker_does_not_lose_its_protection_unnoticed(tmp_path):
+    def start(**scram):
+        objects = render({"tls": {"secretName": "tls"}, "scram": scram})
+        (tmp_path / "server.properties").write_text(objects["ConfigMap", "kz-kafka"]["data"]["server.properties"])
+        (container,) = objects["StatefulSet", "kz-kafka"]["spec"]["template"]["spec"]["containers"]
+        removed = [variable["value"] for variable in container["env"] if variable["name"] == "REMOVED_PROTECTION"]
+        script = objects["ConfigMap", "kz-tools"]["data"]["check-protection.sh"]
+        result = kzlib.run("bash", "-c", script, "check", tmp_path / "server.properties", tmp_path, *removed)
+        return "started" if result.returncode == 0 else result.stdout
+
+    assert start() == start(secretName="users", acls=True) == "started"
+    assert "scram.remove=logins" in start() and "scram.remove=logins" in start(remove="acls")
+    assert "scram.remove=acls" in start(secretName="users")
+    assert start(secretName="users", remove="acls") == start(secretName="users") == "started"
+    assert start(secretName="users", acls=True) == start(remove="logins") == start() == "started"
+
+
 @pytest.mark.parametrize(
     "values, message",
     [
@@ -89,6 +114,8 @@ def test_pods_are_spread_over_nodes_and_zones():
         ({"externalZookeeper": "zookeeper:2181"}, "Set externalZookeeper"),
         ({"scram": {"secretName": "users"}}, "requires tls.secretName"),
         ({"scram": {"acls": True}}, "requires scram.secretName"),
+        ({**EVERYTHING, "scram": {"secretName": "users", "remove": "logins"}}, "contradicts scram.secretName"),
+        ({**EVERYTHING, "scram": {**EVERYTHING["scram"], "remove": "acls"}}, "contradicts scram.acls"),
         ({"kafka": {"external": {"enabled": True, "type": "LoadBalancer"}}}, "contains {id}"),
     ],
 )

@@ -145,10 +145,19 @@ def test_a_restart_applies_new_passwords(release, authority, load):
 
 
 def test_removing_a_user(cluster, release, authority, load):
-    release.exec("kz-kafka-0", "kz configs --alter --user bob --delete-config SCRAM-SHA-256,SCRAM-SHA-512")
+    release.api("PATCH", "secrets/users", {"data": {"bob": None}})
+    release.kubectl("delete", "pod", "kz-kafka-1")
+    release.wait_until_rolled_out()
     cluster.wait_for(
         "the rejection", lambda: "SASL authentication error" in describe(release, authority, "bob", "changed")
     )
+
+
+def test_an_upgrade_does_not_drop_the_logins_or_the_acls(release, load):
+    tls = {"tls": {"secretName": "tls"}}
+    assert "scram.remove=logins" in release.apply("upgrade", tls, check=1).stderr
+    assert "scram.remove=acls" in release.apply("upgrade", {**tls, "scram": {"secretName": "users"}}, check=1).stderr
+    release.apply("upgrade", {**tls, "scram": {"remove": "logins"}}, "--dry-run=server", wait=False)
 
 
 def test_a_password_with_a_separator_is_rejected(cluster, release, load):

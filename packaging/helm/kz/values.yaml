@@ -34,6 +34,8 @@ scram:
   secretName: ""
   # Denies these users everything that no ACL allows.
   acls: false
+  # Confirms an upgrade that opens a protected cluster: `acls`, or `logins` for both the logins and the ACLs.
+  remove: ""
 
 zookeeper:
   enabled: true

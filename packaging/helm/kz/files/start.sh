@@ -11,7 +11,9 @@ fail() {
 }
 
 configure_broker() {
-  local id=$1 host=$HOSTNAME.$POD_DOMAIN file password
+  local id=$1 host=$HOSTNAME.$POD_DOMAIN file password problem
+  problem=$(bash "${0%/*}/check-protection.sh" /mnt/shared/config/server.properties /var/lib/kafka \
+    "${REMOVED_PROTECTION:-}") || fail "$problem"
   export KAFKA_BROKER_ID=$id KAFKA_ADVERTISED_LISTENERS=CLIENT://$host:9092,INTERNAL://$host:9093
   if [ -v EXTERNAL_HOST ]; then
     host=${EXTERNAL_HOST//'{id}'/$id}

@@ -1,5 +1,6 @@
 {{- /* Rejects values that contradict each other or the installed release. Renders nothing. */}}
 {{- $name := include "kz.name" . }}
+{{- $remove := .Values.scram.remove | default "" }}
 {{- with .Values }}
 {{- if not (or .kafka.enabled .zookeeper.enabled) }}
   {{- fail "Set kafka.enabled or zookeeper.enabled" }}
@@ -9,6 +10,9 @@
   {{- fail "scram.secretName requires tls.secretName, which protects ZooKeeper and the brokers' own listener" }}
 {{- else if and .scram.acls (not .scram.secretName) }}
   {{- fail "scram.acls requires scram.secretName" }}
+{{- else if or (and (eq $remove "logins") .scram.secretName) (and (eq $remove "acls") .scram.acls) }}
+  {{- /* A confirmation that stayed in the values would also cover the next mistake. */}}
+  {{- fail (printf "scram.remove=%s contradicts scram.%s. Clear one of them" $remove (eq $remove "acls" | ternary "acls" "secretName")) }}
 {{- else if and (or .scram.secretName .kafka.external.enabled) (not .kafka.enabled) }}
   {{- fail "scram and kafka.external apply only to Kafka, but kafka.enabled is false" }}
 {{- else if and .kafka.external.enabled (eq .kafka.external.type "LoadBalancer") (not (contains "{id}" .kafka.external.host)) }}
@@ -40,6 +44,17 @@
 {{- $installed := lookup "v1" "ConfigMap" .Release.Namespace (print $name "-kafka") | dig "data" "server.properties" "" }}
 {{- if and (has "min.insync.replicas=1" (splitList "\n" $installed)) (ge (int .Values.kafka.replicas) 3) (not (hasKey .Values.kafka.config "min.insync.replicas")) }}
   {{- fail "min.insync.replicas would rise from 1 to 2, which topics with one replica cannot satisfy. Set it in kafka.config: to 1, or to 2 if all topics have three replicas" }}
+{{- end }}
+{{- end }}
+
+{{- /* `helm upgrade --set` drops all other values of the release. check-protection.sh repeats this in the pods. */}}
+{{- if and $running.kafka .Values.kafka.enabled (ne $remove "logins") }}
+{{- $installed := lookup "v1" "ConfigMap" .Release.Namespace (print $name "-kafka") | dig "data" "server.properties" "" }}
+{{- $authorizer := "(?m)^authorizer.class.name=." }}
+{{- if and (contains "CLIENT:SASL" $installed) (not .Values.scram.secretName) }}
+  {{- fail "The brokers require logins, and without scram.secretName anyone could connect. Pass the release's values, or --reuse-values. To remove the logins, add --set scram.remove=logins" }}
+{{- else if and (regexMatch $authorizer $installed) (not (regexMatch $authorizer (include "kz.serverProperties" .))) (ne $remove "acls") }}
+  {{- fail "The brokers enforce ACLs, and without scram.acls every user could do everything. Pass the release's values, or --reuse-values. To stop enforcing them, add --set scram.remove=acls" }}
 {{- end }}
 {{- end }}
 

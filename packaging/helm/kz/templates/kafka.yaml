@@ -102,6 +102,12 @@ spec:
           env:
             - {name: KZ_ROLE, value: kafka}
             - {name: POD_DOMAIN, value: {{ $name }}-headless.{{ include "kz.domain" . }}}
+            {{- with .Values.scram.remove }}
+            - {name: REMOVED_PROTECTION, value: {{ . }}}
+            {{- end }}
+            {{- if .Values.scram.secretName }}
+            - {name: KZ_USERS_SOURCE, value: chart}
+            {{- end }}
             {{- if $values.racksFromZones }}
             - name: ZONE
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
