@@ -8,6 +8,11 @@
 
 namespace kz::storage {
 
+namespace {
+constexpr int64_t kFingerprintPosition = 17;  // of the CRC of a v2 batch
+constexpr int64_t kFingerprintEnd = 21;
+}  // namespace
+
 CachedFile::~CachedFile() { fs_.open_files().closed(*this); }
 
 std::shared_ptr<File> CachedFile::pin_if_open() {
@@ -37,6 +42,7 @@ Result<std::shared_ptr<File>> CachedFile::pin(DiskWait wait) {
 void CachedFile::expect_end(int64_t data_end, int64_t size) {
   MutexLock lock(mutex_);
   end_ = End{data_end, size};
+  fingerprint_.reset();
 }
 
 Status CachedFile::check_end(File& file) {
@@ -47,8 +53,17 @@ Status CachedFile::check_end(File& file) {
   KZ_TRY(const int64_t size, file.size());
   std::array<std::byte, 16> after_data{};  // covers the length of a batch, which is never 0
   if (size == end->file && end->data < size) KZ_RETURN_IF_ERROR(file.pread(after_data, end->data));
-  if (size == end->file && after_data == decltype(after_data){}) return {};
-  return replaced(file.path(), Replaced::kFile);
+  if (size != end->file || after_data != decltype(after_data){}) return replaced(file.path(), Replaced::kFile);
+
+  if (end->data < kFingerprintEnd) return {};
+  Fingerprint found{};
+  KZ_RETURN_IF_ERROR(file.pread(found, kFingerprintPosition));
+  lock.lock();
+  if (!fingerprint_) fingerprint_ = found;
+  const bool same = *fingerprint_ == found;
+  lock.unlock();
+  if (!same) return replaced(file.path(), Replaced::kFile);
+  return {};
 }
 
 void CachedFile::close() {
@@ -90,6 +105,7 @@ Status CachedFile::pwritev(std::span<const Bytes> pieces, int64_t position) {
   for (const Bytes piece : pieces) position += std::ssize(piece);
   MutexLock lock(mutex_);
   if (!written) end_.reset();  // it is unknown now
+  fingerprint_.reset();
   if (end_) end_ = End{std::max(end_->data, position), std::max(end_->file, position)};
   return written;
 }
@@ -100,6 +116,8 @@ Status CachedFile::append(Bytes bytes, int64_t end) {
   if (written) {
     MutexLock lock(mutex_);
     if (end_) end_ = End{end + std::ssize(bytes), std::max(end_->file, end + std::ssize(bytes))};
+    if (end == 0 && std::ssize(bytes) >= kFingerprintEnd)
+      std::copy(bytes.begin() + kFingerprintPosition, bytes.begin() + kFingerprintEnd, fingerprint_.emplace().begin());
     return {};
   }
   const Status undone = truncate(end);
@@ -118,6 +136,7 @@ Status CachedFile::truncate(int64_t size) {
   const Status truncated = file->truncate(size);
   MutexLock lock(mutex_);
   if (!truncated) end_.reset();  // it is unknown now
+  if (size < kFingerprintEnd) fingerprint_.reset();
   if (end_) end_ = End{std::min(end_->data, size), size};
   return truncated;
 }

@@ -2,6 +2,7 @@
 // opened on first use and stays open until OpenFiles evicts it.
 // Each access costs an uncontended lock and a reference count update, about 30 ns.
 #pragma once
+#include <array>
 #include <atomic>
 #include <cstddef>
 #include <memory>
@@ -57,7 +58,8 @@ class CachedFile final : public File {
   Result<std::shared_ptr<File>> pin(DiskWait wait = DiskWait::kAllowed) KZ_EXCLUDES(path_mutex_, mutex_);
   void close();
   // Declares that the file has `size` bytes, which are zeros from `data_end` on. Writes and truncations through this
-  // object keep both up to date. From then on, pin() fails with replaced() if it opens a file that ends elsewhere.
+  // object keep both up to date. From then on, pin() fails with replaced() if it opens a file that ends elsewhere,
+  // or whose first batch has another CRC than it had before.
   // Inode numbers would not do: they are reused, some file systems change them, and a copy is as good as the file.
   void expect_end(int64_t data_end, int64_t size) KZ_EXCLUDES(mutex_);
   void on_renamed(std::string path) KZ_EXCLUDES(mutex_);  // updates the path after an external rename
@@ -96,6 +98,8 @@ class CachedFile final : public File {
   mutable Mutex mutex_ KZ_ACQUIRED_AFTER(path_mutex_);  // never held during I/O
   std::string path_ KZ_GUARDED_BY(mutex_);
   std::optional<End> end_ KZ_GUARDED_BY(mutex_);  // changes only while the file is pinned, or in expect_end()
+  using Fingerprint = std::array<std::byte, 4>;
+  std::optional<Fingerprint> fingerprint_ KZ_GUARDED_BY(mutex_);  // changes like end_
   std::shared_ptr<File> file_ KZ_GUARDED_BY(mutex_);
   std::weak_ptr<File> pinned_ KZ_GUARDED_BY(mutex_);  // same file as file_; outlives eviction while it is pinned
   size_t slot_ KZ_GUARDED_BY(&OpenFiles::mutex_) = SIZE_MAX;  // index in OpenFiles::open_

@@ -92,7 +92,8 @@ TEST_CASE("a read reports another file that has the name of the closed segment, 
   REQUIRE(append(*log, batch_of(2)));
   const std::string path = segment_in(f.dir, 0), original = f.disk.contents(path);
   f.disk.open_files().close_idle(SIZE_MAX);
-  f.disk.put(path, batch_of(5).text());
+  SUBCASE("of another size") { f.disk.put(path, batch_of(5).text()); }
+  SUBCASE("of the same size") { f.disk.put(path, batch_of(2, kTime + 1).text()); }
   CHECK(!log->read(0, 1000, INT64_MAX, ReadLimit::kAtLeastOneBatch));
   std::vector<StalledWork> found;
   find_lost_records(*log, found);
