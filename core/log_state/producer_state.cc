@@ -210,6 +210,7 @@ std::optional<CompletedTxn> ProducerStateTable::apply(const ProducerBatchInfo& b
   }
   ProducerState& s = producers_[batch.producer_id];
   if (batch.empty_control) return std::nullopt;
+  s.idle_since_ms = ProducerState::kJustWritten;
   if (batch.marker) {
     std::optional<CompletedTxn> completed;
     if (s.current_txn_first_offset >= 0)
@@ -261,8 +262,18 @@ void ProducerStateTable::on_log_start(Offset log_start) {
 }
 
 void ProducerStateTable::remove_expired(int64_t now_ms) {
+  // A snapshot has only the clients' timestamps. They count, because otherwise no producer would expire on a broker
+  // that restarts daily. Each producer stays long enough to retry what the restart has interrupted.
+  constexpr int64_t kLoadedLifetimeMinMs = 3'600'000;
+  const int64_t loaded_min_ms = now_ms - std::max<int64_t>(expiration_ms_ - kLoadedLifetimeMinMs, 0);
+  for (auto& [id, s] : producers_) {
+    if (s.idle_since_ms == ProducerState::kJustWritten) s.idle_since_ms = now_ms;
+    if (s.idle_since_ms == ProducerState::kJustLoaded)
+      s.idle_since_ms = std::clamp(s.last_timestamp, loaded_min_ms, now_ms);
+  }
+
   boost::unordered::erase_if(producers_, [&](const auto& e) {
-    if (!expired(e.second, now_ms)) return false;
+    if (e.second.current_txn_first_offset >= 0 || e.second.idle_since_ms > now_ms - expiration_ms_) return false;
     expired_marker_offset_ = std::max(expired_marker_offset_, e.second.last_marker_offset);
     return true;
   });
@@ -369,13 +380,13 @@ bool SnapshotReader::next(int64_t& producer_id, ProducerState& state) {
   return true;
 }
 
-Status ProducerStateTable::load_snapshot(std::string_view bytes, Offset end_offset, int64_t now_ms) {
+Status ProducerStateTable::load_snapshot(std::string_view bytes, Offset end_offset) {
   KZ_TRY(SnapshotReader snapshot, SnapshotReader::open(bytes));
   clear(end_offset);
   int64_t id = 0;
   ProducerState s;
   while (snapshot.next(id, s)) {
-    if (expired(s, now_ms)) continue;
+    s.idle_since_ms = ProducerState::kJustLoaded;
     if (s.current_txn_first_offset >= 0) ongoing_[s.current_txn_first_offset] = {id, -1};
     producers_[id] = s;
   }

@@ -40,6 +40,10 @@ struct ProducerState {
   int64_t last_timestamp = -1;
   Offset current_txn_first_offset = -1;  // -1 = none
   Offset last_marker_offset = -1;        // not stored in snapshots
+  // When remove_expired() first saw the producer's latest batch, or one of these two. Not stored in snapshots.
+  static constexpr int64_t kJustWritten = INT64_MIN;
+  static constexpr int64_t kJustLoaded = INT64_MIN + 1;
+  int64_t idle_since_ms = kJustWritten;
   std::array<ProducerBatch, kBatchesKept> batches{};
   uint8_t batch_count = 0;  // used entries of `batches`, which is ordered oldest first
 
@@ -144,6 +148,8 @@ class ProducerStateTable {
   Offset first_unstable_offset() const;
   void on_high_watermark(Offset high_watermark);
   void on_log_start(Offset log_start);
+  // Removes the producers that have been idle for the expiration time. That time runs on the broker's clock, from the
+  // first call after the producer's latest batch. Kafka uses the batch's timestamp, which the client chooses.
   void remove_expired(int64_t now_ms);
   int64_t expiration_ms() const { return expiration_ms_; }
   void set_expiration(int64_t ms) { expiration_ms_ = ms; }
@@ -159,9 +165,9 @@ class ProducerStateTable {
   const ProducerState* find(int64_t producer_id) const;
 
   std::string encode_snapshot() const;
-  // Replaces the state with the unexpired producers of a snapshot taken at `end_offset`. On kChecksum, kMalformed or
+  // Replaces the state with the producers of a snapshot taken at `end_offset`. On kChecksum, kMalformed or
   // kUnsupportedVersion the state is unchanged.
-  Status load_snapshot(std::string_view bytes, Offset end_offset, int64_t now_ms);
+  Status load_snapshot(std::string_view bytes, Offset end_offset);
 
  private:
   struct Txn {
@@ -173,12 +179,6 @@ class ProducerStateTable {
   void evict_if_over_budget();
   // Call after removing producers.
   void release_memory();
-  bool expired(const ProducerState& state, int64_t now_ms) const {
-    // Timestamps come from clients and may have any value, so the subtraction must not overflow.
-    int64_t age_ms = 0;
-    if (__builtin_sub_overflow(now_ms, state.last_timestamp, &age_ms)) age_ms = now_ms > 0 ? INT64_MAX : 0;
-    return state.current_txn_first_offset < 0 && age_ms >= expiration_ms_;
-  }
 
   int64_t expiration_ms_;
   boost::unordered_flat_map<int64_t, ProducerState> producers_;

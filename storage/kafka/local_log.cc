@@ -595,7 +595,7 @@ Result<log_state::ProducerStateTable> LocalLog::producers_before(Offset end) {
   flusher_.set_last_snapshot_offset(0);  // later snapshots are deleted even if the rebuild fails
   const auto segments = segments_.map();
   lock.unlock();
-  KZ_TRY(const Offset used, rebuild_producers(segments_.fs(), segments_.dir(), segments, start, end, INT64_MIN, table));
+  KZ_TRY(const Offset used, rebuild_producers(segments_.fs(), segments_.dir(), segments, start, end, table));
   lock.lock();
   if (used > start) flusher_.set_last_snapshot_offset(used);
   return table;

@@ -505,15 +505,14 @@ Result<Offset> Log::write_gap(Offset offset, Bytes records, LeaderEpoch epoch) {
   for (const auto& segment : before.segments) by_base.emplace(segment->base(), segment);
 
   // Continue with the writer of the previous call, or start a new one with the producer state at the gap's start. The
-  // writer needs that state to build the segment's transaction index. INT64_MIN, as the current time, lets no producer
-  // expire.
+  // writer needs that state to build the segment's transaction index.
   const bool continues =
       gap_writer_ && gap_writer_->segment_base() == gap->first && gap_writer_->next_offset() == offset;
   if (!continues) {
     if (offset != gap->first) return fail(Errc::kCancelled, "the gap has changed");
     log_state::ProducerStateTable producers;
-    KZ_RETURN_IF_ERROR(rebuild_producers(segments().fs(), dir(), by_base, log_start_offset(), offset, INT64_MIN,
-                                         producers, LaterSnapshots::kKeep));
+    KZ_RETURN_IF_ERROR(rebuild_producers(segments().fs(), dir(), by_base, log_start_offset(), offset, producers,
+                                         LaterSnapshots::kKeep));
     gap_writer_.emplace(segments().fs(), dir(), std::move(producers));
   }
 

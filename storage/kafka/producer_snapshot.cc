@@ -72,8 +72,7 @@ Result<std::optional<AbortedEntry>> replay_batch(const BatchInfo& info, Bytes ba
 }
 
 Result<Offset> rebuild_producers(FileSystem& fs, const std::string& dir, const SegmentMap& segments, Offset log_start,
-                                 Offset end, int64_t now_ms, log_state::ProducerStateTable& table,
-                                 LaterSnapshots later) {
+                                 Offset end, log_state::ProducerStateTable& table, LaterSnapshots later) {
   // Load the newest valid snapshot. The loop continues after that, to delete the snapshots outside the range.
   KZ_TRY(auto snapshots, list_snapshots(fs, dir));
   Offset used = -1;
@@ -87,8 +86,7 @@ Result<Offset> rebuild_producers(FileSystem& fs, const std::string& dir, const S
     if (used >= 0) continue;
 
     KZ_TRY(const std::string bytes, fs.read_file(path_of(dir, *it)));
-    // The table leaves out the producers that have expired at `now_ms`.
-    if (auto ok = table.load_snapshot(bytes, *it, now_ms); !ok) {
+    if (auto ok = table.load_snapshot(bytes, *it); !ok) {
       snapshot_log().warn("Failed to load producer snapshot from '{}': {}", path_of(dir, *it), error_text(ok.error()));
       KZ_RETURN_IF_ERROR(remove_snapshot(fs, dir, *it));
       continue;

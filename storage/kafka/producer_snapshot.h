@@ -29,7 +29,7 @@ enum class LaterSnapshots : uint8_t { kDelete, kKeep };
 // batches after it. Deletes corrupt snapshots and those outside that range, unless `later` keeps them. Does not update
 // the transaction index. Returns the offset of the snapshot used, or log_start if there was none.
 Result<Offset> rebuild_producers(FileSystem& fs, const std::string& dir, const SegmentMap& segments, Offset log_start,
-                                 Offset end, int64_t now_ms, log_state::ProducerStateTable& table,
+                                 Offset end, log_state::ProducerStateTable& table,
                                  LaterSnapshots later = LaterSnapshots::kDelete);
 
 // Completes a transaction whose marker has been applied. For an abort, returns the entry for the transaction index.

@@ -526,7 +526,7 @@ class LogLoader {
   // Rebuilds the producer state as of `end`, which is the base offset of a segment.
   Status replay_until(Offset end) {
     KZ_RETURN_IF_ERROR(rebuild_producers(fs_, dir_, out_.segments, std::max(start_, out_.segments.begin()->first), end,
-                                         options_.now_ms, out_.producers));
+                                         out_.producers));
     return {};
   }
 
@@ -596,8 +596,8 @@ class LogLoader {
       out_.producers.clear(out_.log_end_offset);
       out_.last_snapshot_offset = 0;
     } else {
-      KZ_TRY(const Offset used, rebuild_producers(fs_, dir_, out_.segments, out_.log_start_offset, out_.log_end_offset,
-                                                  options_.now_ms, out_.producers));
+      KZ_TRY(const Offset used,
+             rebuild_producers(fs_, dir_, out_.segments, out_.log_start_offset, out_.log_end_offset, out_.producers));
       out_.last_snapshot_offset = used > out_.log_start_offset ? used : 0;
     }
 

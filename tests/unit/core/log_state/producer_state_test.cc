@@ -133,6 +133,7 @@ TEST_CASE("idle producers expire, those in a transaction do not") {
   ProducerStateTable t(1000);
   t.apply(batch(1, 0, 0, 1, 0, false, 5000));
   t.apply(batch(2, 0, 0, 1, 1, true, 5000));
+  t.remove_expired(5000);
   t.remove_expired(5999);
   CHECK(t.size() == 2);
   t.remove_expired(6000);
@@ -161,7 +162,7 @@ TEST_CASE("snapshots match Kafka's format and keep the last batch and the open t
   CHECK(r.at_end());
 
   ProducerStateTable back;
-  REQUIRE(back.load_snapshot(bytes, 108, 3000));
+  REQUIRE(back.load_snapshot(bytes, 108));
   CHECK(back.end_offset() == 108);
   CHECK(back.first_unstable_offset() == 104);
   CHECK(check(back, batch(7, 2, 8, 1, 108, true)) == ErrorCode::kNone);
@@ -169,11 +170,11 @@ TEST_CASE("snapshots match Kafka's format and keep the last batch and the open t
   CHECK(!back.find_duplicate(batch(7, 2, 0, 4, 0)));
   CHECK(back.encode_snapshot() == bytes);
 
-  for (size_t n = 0; n < bytes.size(); ++n) CHECK(!back.load_snapshot(bytes.substr(0, n), 0, 0));
+  for (size_t n = 0; n < bytes.size(); ++n) CHECK(!back.load_snapshot(bytes.substr(0, n), 0));
   for (size_t at = 0; at < bytes.size(); ++at) {
     std::string bad = bytes;
     bad[at] = static_cast<char>(bad[at] ^ 0x20);
-    CHECK(!back.load_snapshot(bad, 0, 0));
+    CHECK(!back.load_snapshot(bad, 0));
   }
   CHECK(back.end_offset() == 108);  // nothing changed
   CHECK(ProducerStateTable().encode_snapshot().size() == 10);
@@ -188,20 +189,41 @@ TEST_CASE("sequence arithmetic and expiration do not overflow") {
   static_assert(kafka::decrement_sequence(0, 1) == INT32_MAX);
   static_assert(kafka::decrement_sequence(3, -4) == 7);
   static_assert(kafka::decrement_sequence(0, INT32_MAX) == 1);
-  // An age that overflows int64 counts as expired. A future timestamp does not.
-  constexpr int64_t kNowMs = 1'700'000'000'000;
-  for (const auto& [timestamp, stays] : std::initializer_list<std::pair<int64_t, bool>>{
-           {INT64_MIN, false}, {INT64_MIN + 1, false}, {-1, false}, {kNowMs, true}, {INT64_MAX, true}}) {
-    ProducerStateTable t(86'400'000);
-    t.apply(batch(1, 0, 0, 1, 0, false, timestamp));
-    t.remove_expired(kNowMs);
-    CAPTURE(timestamp);
-    CHECK((t.size() == 1) == stays);
+  for (const int64_t timestamp : {INT64_MIN, int64_t{-5}, INT64_MAX}) {
+    ProducerStateTable forever(INT64_MAX);
+    forever.apply(batch(1, 0, 0, 1, 0, false, timestamp));
+    REQUIRE(forever.load_snapshot(forever.encode_snapshot(), 1));
+    forever.remove_expired(1'700'000'000'000);
+    CHECK(forever.size() == 1);
   }
-  ProducerStateTable forever(INT64_MAX);
-  forever.apply(batch(1, 0, 0, 1, 0, false, -5));
-  forever.remove_expired(kNowMs);
-  CHECK(forever.size() == 1);
+}
+
+TEST_CASE("a producer expires by the broker's clock, whatever its timestamps are") {
+  constexpr int64_t kNowMs = 1'700'000'000'000;
+  constexpr int64_t kHourMs = 3'600'000;
+  for (const int64_t timestamp : {INT64_MIN, int64_t{-1}, kNowMs - 48 * kHourMs, kNowMs, INT64_MAX}) {
+    CAPTURE(timestamp);
+    ProducerStateTable t(24 * kHourMs);
+    t.apply(batch(1, 0, 0, 1, 0, false, timestamp));
+    t.remove_expired(kNowMs - 23 * kHourMs);
+    t.apply(batch(1, 0, 1, 1, 1, false, timestamp));
+    const int64_t lifetime_ms = 24 * kHourMs;
+    {
+      ProducerStateTable loaded(lifetime_ms);
+      REQUIRE(loaded.load_snapshot(t.encode_snapshot(), 2));
+      const int64_t loaded_ms = timestamp < kNowMs ? kHourMs : lifetime_ms;
+      loaded.remove_expired(kNowMs);
+      loaded.remove_expired(kNowMs + loaded_ms - 1);
+      CHECK(loaded.find_duplicate(batch(1, 0, 1, 1, 2)));
+      loaded.remove_expired(kNowMs + loaded_ms);
+      CHECK(loaded.empty());
+    }
+    t.remove_expired(kNowMs);
+    t.remove_expired(kNowMs + lifetime_ms - 1);
+    CHECK(t.find_duplicate(batch(1, 0, 1, 1, 2)));
+    t.remove_expired(kNowMs + lifetime_ms);
+    CHECK(t.empty());
+  }
 }
 
 TEST_CASE("a partition with too many producers forgets its least recently active ones, and no other partition does") {
@@ -225,6 +247,7 @@ TEST_CASE("a partition with too many producers forgets its least recently active
   CHECK(flooded.find_duplicate(batch(3, 0, 95, 1, end)));
   CHECK(budget->producers == flooded.size() + 100);
   flooded = ProducerStateTable();
+  other.remove_expired(0);
   other.remove_expired(INT64_MAX);
   CHECK(budget->producers == 0);
 }

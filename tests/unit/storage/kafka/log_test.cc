@@ -529,6 +529,7 @@ TEST_CASE("a guarded batch is rejected if its transaction has ended since the gu
   }
   SUBCASE("a marker of a producer that has expired since") {
     mark(9);
+    log->local().remove_expired_producers(kTime);
     log->local().remove_expired_producers(INT64_MAX);
     REQUIRE(!log->has_producer(9));
     CHECK(write(before.guard, 0) == ErrorCode::kInvalidTxnState);

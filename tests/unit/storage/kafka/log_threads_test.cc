@@ -139,6 +139,7 @@ TEST_CASE("close() snapshots the producers while another thread expires them") {
   for (int64_t id = 0; id < 100; ++id) {
     REQUIRE(append(*log, batch_of(1, kTime, {.producer_id = id, .producer_epoch = 0, .base_sequence = 0})));
   }
+  log->local().remove_expired_producers(kTime);
   std::jthread expiry([&] { log->local().remove_expired_producers(2 * kTime); });
   CHECK(log->close());
   expiry.join();
