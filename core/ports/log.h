@@ -111,8 +111,6 @@ struct LogReadRequest {
   Offset upper_bound = 0;
   bool at_least_one = false;
   bool committed = false;  // also return the aborted transactions
-  // Continue after a segment whose file was deleted by hand, instead of failing with kCorrupt. Only for consumers: a
-  // replica would copy the gap, and would then pass for complete.
   bool skip_deleted_files = false;
 };
 
@@ -140,10 +138,15 @@ struct EpochEnd {
   Offset end_offset = -1;
 };
 
-// The offsets [first, end), which a log has lost although it has earlier and later segments.
+// The offsets [first, end), which a log has lost although it has a later segment.
 struct LogGap {
   Offset first = 0;
   Offset end = 0;
+  // A file that the log is known to have had is missing or shorter. Reads fail at such a gap. They skip one that is
+  // only inferred from the offsets, because compaction on another broker may have made it.
+  bool proven = false;
+  // The first offset of the oldest transaction whose marker may lie in a proven gap, or -1.
+  Offset undecided_from = -1;
   bool operator==(const LogGap&) const = default;
 };
 
@@ -232,8 +235,11 @@ class PartitionLog {
   // aside on disk. If that fails, the log is unchanged.
   virtual void truncate_to(Offset offset, LeaderEpoch epoch, ChangeDone done) = 0;
   virtual void truncate_fully_and_start_at(Offset offset, LeaderEpoch epoch, ChangeDone done) = 0;
-  // The gaps that were found at startup and have not been filled, oldest first. A compacted log reports none.
+  // The gaps that were found at startup and have not been filled, oldest first. A compacted log reports only
+  // proven ones.
   virtual std::vector<LogGap> gaps() const = 0;
+  // Whether some reads fail because of a proven gap, or because a segment was deleted while the log was open.
+  virtual bool has_missing_segments() const = 0;
   // Stores the batches that the leader of `epoch` has sent for `offset`, which is the start of a gap or the result of
   // the previous call. `done` receives the offset to fetch next, or `offset` if no progress is possible.
   virtual void fill_gap(Offset offset, Slice records, LeaderEpoch epoch, OffsetDone done) = 0;
@@ -242,10 +248,13 @@ class PartitionLog {
   // Advances the log start offset, for DeleteRecords or to follow the leader. It takes effect immediately, and
   // retention deletes the segments later. Fails with kOutOfRange if `offset` is above the high watermark.
   virtual Status set_log_start_offset(Offset offset) = 0;
+  // Makes the current log start offset durable, and then calls `done` on any thread. After an error, it may be retried.
+  virtual void sync_log_start_offset(ChangeDone done) = 0;
+  virtual Offset durable_log_start_offset() const = 0;  // no crash brings back a record below it
 
   // Reads up to `max_bytes` of batches, starting with the batch that contains `from` and stopping before `upper_bound`.
-  // Errors: kOutOfRange if `from` is outside [log start offset, log end offset]; kNotFound or kIo for a storage
-  // failure.
+  // Errors: kOutOfRange if `from` is outside [log start offset, log end offset]; kCorrupt if the records are
+  // corrupt or their segment is missing; kNotFound or kIo for a storage failure.
   virtual Result<LogReadInfo> read(Offset from, int64_t max_bytes, Offset upper_bound, ReadLimit read_limit) = 0;
   // Like read(), but also returns the aborted transactions in the range. Both come from one snapshot of the log,
   // because the cleaner removes aborted records together with their transaction index entries.

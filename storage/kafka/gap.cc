@@ -1,10 +1,12 @@
 #include "storage/kafka/gap.h"
 
+#include <algorithm>
 #include <optional>
 #include <tuple>
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/corruption.h"
 #include "core/log_state/compacted_batch.h"
 #include "storage/kafka/checkpoints.h"
 #include "storage/kafka/names.h"
@@ -46,6 +48,34 @@ std::vector<LogGap> find_gaps(FileSystem& fs, const std::string& dir, const Topi
   return gaps;
 }
 
+Result<std::vector<LogGap>> proven_gaps(FileSystem& fs, const std::string& dir, const SegmentMap& segments,
+                                        const std::vector<Offset>& lost, Offset log_start) {
+  std::vector<LogGap> gaps;
+  for (const Offset base : lost) {
+    const auto next = segments.upper_bound(base);
+    if (next == segments.begin() || next == segments.end() || next->first <= log_start) continue;
+    if (!gaps.empty() && gaps.back().end == next->first) continue;
+
+    // Reads fail anyway where the segment before the gap is corrupt.
+    Segment& before = *std::prev(next)->second;
+    const Result<Offset> end = before.read_next_offset();
+    if (!end && !is_corruption(end.error())) return std::unexpected(end.error());
+    if (!end && before.base() == base) continue;
+    LogGap gap{.first = std::max(base, end.value_or(base)), .end = next->first, .proven = true};
+    if (gap.first >= gap.end) continue;
+
+    // The lost transaction index may have listed the transactions that are open where the gap begins.
+    if (gap.first > log_start) {
+      log_state::ProducerStateTable producers;
+      KZ_RETURN_IF_ERROR(rebuild_producers(fs, dir, segments, log_start, gap.first, producers, LaterSnapshots::kKeep));
+      producers.on_high_watermark(gap.first);
+      gap.undecided_from = producers.first_unstable_offset();
+    }
+    gaps.push_back(gap);
+  }
+  return gaps;
+}
+
 GapWriter::GapWriter(FileSystem& fs, std::string dir, log_state::ProducerStateTable producers)
     : fs_(fs), dir_(std::move(dir)), producers_(std::move(producers)) {}
 
@@ -54,13 +84,13 @@ GapWriter::~GapWriter() {
 }
 
 Result<bool> GapWriter::append(BatchInfo info, Bytes batch, const LogConfig& config) {
-  KZ_ASSERT(info.base_offset == next_offset());
+  KZ_ASSERT(info.base_offset >= next_offset());
   if (segment_ && (segment_->size() + info.size > config.segment_bytes || !segment_->fits(info.last_offset)))
     return false;
 
   // Not kCleanedSuffix yet: at startup, such a file would cancel the cleaner's swaps of later segments.
   if (!segment_) {
-    KZ_TRY(segment_, Segment::create(fs_, dir_, info.base_offset, 0, 0, kUnfinishedSuffix));
+    KZ_TRY(segment_, Segment::create(fs_, dir_, next_offset(), 0, 0, kUnfinishedSuffix));
   }
 
   info.position = segment_->size();

@@ -19,6 +19,11 @@ namespace kz::storage {
 std::vector<LogGap> find_gaps(FileSystem& fs, const std::string& dir, const TopicPartition& tp,
                               const SegmentMap& segments, const std::map<Offset, Offset>& ends);
 
+// Returns the gaps at the offsets `lost`, where the manifest lists a segment that is missing or shorter, oldest first.
+// `log_start` is the log start offset.
+Result<std::vector<LogGap>> proven_gaps(FileSystem& fs, const std::string& dir, const SegmentMap& segments,
+                                        const std::vector<Offset>& lost, Offset log_start);
+
 // Builds the segments that fill one gap. Only the log's writer may use it.
 class GapWriter {
  public:
@@ -30,7 +35,7 @@ class GapWriter {
 
   Offset next_offset() const { return producers_.end_offset(); }
   Offset segment_base() const { return segment_ ? segment_->base() : next_offset(); }
-  // Appends the batch that starts at next_offset(). Returns false if the segment is full, and must be finished first.
+  // Appends a batch at or after next_offset(). Returns false if the segment is full, and must be finished first.
   // Fails with kDiskFull if the segment would take more than half of the free space.
   Result<bool> append(BatchInfo info, Bytes batch, const LogConfig& config);
   // Returns the segment, sealed, synced and named with kCleanedSuffix, or null if it has no batch.

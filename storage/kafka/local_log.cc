@@ -19,11 +19,9 @@ LocalLog::LocalLog(LogState& state, std::shared_ptr<const LogEnvironment> enviro
       high_watermark_(state.log_start_offset),
       epochs_(std::move(state.epochs)),
       producers_(std::move(state.producers)),
-      gaps_(std::move(state.gaps)),
       flusher_(state, segments_, epochs_, producers_, retain_owner) {
   KZ_ASSERT(producers_.end_offset() == segments_.end_offset());
   KZ_ASSERT(epochs_.empty() || epochs_.latest()->start_offset <= segments_.end_offset());
-  KZ_ASSERT(std::ranges::is_sorted(gaps_, {}, &LogGap::end));
   producers_.set_budget(segments_.env().producer_budget, segments_.name());
   set_config(config);
   publish_stable_offset();
@@ -43,7 +41,7 @@ void LocalLog::set_config(const LogConfig& config) {
     if (retains_more) cleaning_ = Cleaning::kCanceled;
   }
   config_ = std::make_shared<const LogConfig>(config);
-  if (config.compact) gaps_.clear();  // the cleaner merges the segments around them
+  if (config.compact) std::erase_if(segments_.gaps_, [](const LogGap& gap) { return !gap.proven; });
   // The jitter keeps many logs from rolling at once. Deriving it from the partition name keeps it stable.
   const int64_t bound = std::min(config.segment_jitter_ms, config.segment_ms);
   roll_jitter_ms_ =
@@ -89,22 +87,6 @@ void LocalLog::remove_expired_producers(int64_t now_ms) {
 void LocalLog::set_producer_expiration(int64_t expiration_ms) {
   MutexLock lock(mutex());
   producers_.set_expiration(expiration_ms);
-}
-
-std::vector<LogGap> LocalLog::gaps() const {
-  MutexLock lock(mutex());
-  std::vector<LogGap> out;
-  for (const LogGap& gap : gaps_)
-    if (gap.end > segments_.start_offset())
-      out.push_back({std::max<Offset>(gap.first, segments_.start_offset()), gap.end});
-  return out;
-}
-
-void LocalLog::shorten_gap(LogGap rest) {
-  MutexLock lock(mutex());
-  for (LogGap& known : gaps_)
-    if (known.end == rest.end) known.first = rest.first;
-  std::erase(gaps_, LogGap{rest.first, rest.first});
 }
 
 bool LocalLog::is_closed_or_offline() const {
@@ -306,6 +288,8 @@ Status LocalLog::roll(Offset base, int64_t now_ms) {
 // Source: UnifiedLog.truncateTo, deleteOldSegments, maybeIncrementLogStartOffset @ 3.4.0.
 
 Status LocalLog::delete_segments(const std::vector<Offset>& bases, const char* reason) {
+  if (bases.empty()) return {};
+  KZ_TRY(const auto unlisted, flusher_.unlist_segments(0, segments_.list().at(bases.size())->base()));
   for (const Offset base : bases) {
     std::shared_ptr<Segment> segment = segments_.remove(base);
     KZ_RETURN_IF_ERROR(raise_log_start(segments_.first_base()));
@@ -504,6 +488,7 @@ Status LocalLog::truncate(Offset offset) {
     // open, so that truncating and syncing them needs no new file descriptor.
     KZ_RETURN_IF_ERROR(before_truncation(offset));
     KZ_TRY(auto producers, producers_before(offset));
+    KZ_TRY(const auto unlisted, flusher_.unlist_segments(target.base(), INT64_MAX));
     KZ_TRY(const Segment::PinnedFiles pinned, target.pin_files());
     KZ_RETURN_IF_ERROR(run_irreversibly(truncate_files));
 
@@ -552,6 +537,7 @@ Status LocalLog::truncate_fully(Offset offset) {
       return failed_on(path, {Errc::kExists, "create", EEXIST});
     KZ_RETURN_IF_ERROR(before_truncation(0));
     KZ_TRY(const auto snapshots, list_snapshots(segments_.fs(), directory));
+    KZ_TRY(const auto unlisted, flusher_.unlist_segments(0, INT64_MAX));
     // The new segment has a suffix that ends in .deleted, so the next startup removes it if a crash comes before its
     // rename. The 0 is its creation time, so it rolls early if its first batch has no timestamp.
     KZ_TRY(remaining,
@@ -560,7 +546,6 @@ Status LocalLog::truncate_fully(Offset offset) {
         run_irreversibly([&]() KZ_REQUIRES(job_mutex(), flusher_.flush_mutex_) { return truncate_files(snapshots); }));
 
     MutexLock lock(mutex());
-    gaps_.clear();
     producers_.clear(offset);
     flusher_.set_last_snapshot_offset(0);
     if (epochs_.clear()) flusher_.mark_epochs_dirty();
@@ -578,7 +563,7 @@ Status LocalLog::truncate_fully(Offset offset) {
 
 void LocalLog::finish_truncation(Offset offset, SegmentMap remaining) {
   segments_.finish_truncation(offset, std::move(remaining));
-  std::erase_if(gaps_, [offset](const LogGap& gap) { return gap.end > offset; });
+  flusher_.set_synced_base(segments_.active()->base());
   high_watermark_.store(std::min<Offset>(high_watermark_, offset), std::memory_order_release);
   flusher_.reset_recovery_point(std::min(flusher_.recovery_point(), offset));
   KZ_ASSERT(epochs_.empty() || epochs_.latest()->start_offset < offset);
@@ -612,6 +597,7 @@ Result<log_state::ProducerStateTable> LocalLog::producers_before(Offset end) {
 std::optional<log_state::CleanableLog> LocalLog::cleanable(Offset cleaned_to) const {
   log_state::CleanableLog out;
   SegmentList segments;
+  if (!segments_.gaps().empty()) return std::nullopt;  // the cleaner would merge the segments around them
   {
     MutexLock lock(mutex());
     if (!config_->compact || segments_.offline() || closed_) return std::nullopt;
@@ -702,6 +688,16 @@ Status LocalLog::swap_in(const SegmentList& old, const std::shared_ptr<Segment>&
                            : fail(Errc::kCancelled, "segments to clean");
   if (ready && is_cleaning_canceled()) ready = fail(Errc::kCancelled, "cleaning");  // checked after the slow flush
 
+  // An empty segment that marks a gap stays in the manifest until the gap is filled.
+  LogFlusher::Unlisted unlisted;
+  if (ready && std::ranges::any_of(old, [](const auto& segment) { return segment->size() > 0; })) {
+    auto range = flusher_.unlist_segments(cleaned->base(), old.back()->base() + 1);
+    if (range)
+      unlisted = std::move(*range);
+    else
+      ready = std::unexpected(range.error());
+  }
+
   // The .swap name must be durable before other renames, because a file system may persist renames out of order.
   if (ready) ready = cleaned->change_suffix(std::string(kSwapSuffix));
   if (ready) ready = segments_.fs().sync_directory(directory);
@@ -757,6 +753,26 @@ Status LocalLog::swap_in(const SegmentList& old, const std::shared_ptr<Segment>&
   return {};
 }
 
+Status LocalLog::on_gap_filled(Offset next, Offset end) {
+  // The producer state at the end of the log lacks the batches of a gap that reaches that far.
+  if (next == segments_.end_offset()) {
+    MutexLock no_flush(flusher_.flush_mutex_);
+    KZ_RETURN_IF_ERROR(remove_snapshot(segments_.fs(), segments_.dir(), next));
+    KZ_TRY(auto producers, producers_before(next));
+    MutexLock lock(mutex());
+    producers_ = std::move(producers);
+    producers_.on_high_watermark(high_watermark_);
+    publish_stable_offset();
+  }
+  {
+    MutexLock lock(mutex());
+    for (LogGap& gap : segments_.gaps_)
+      if (gap.end == end) gap.first = next;
+    std::erase_if(segments_.gaps_, [](const LogGap& gap) { return gap.first == gap.end; });
+  }
+  return flusher_.update_manifest();
+}
+
 // ---- Support for LogMove ----
 
 // Each mutex of this log is locked before that of `future`; see "Locks" in log.h.
@@ -771,7 +787,6 @@ Status LocalLog::exchange_files(LocalLog& future, const PromoteFuture& promote) 
     MutexLock future_lock(future.mutex());
     segments_.exchange(future.segments_, dir);
     flusher_.exchange(future.flusher_);
-    gaps_.clear();  // in the copy, they may lie inside a segment
     future.closed_ = true;
     if (producers_.empty()) return {};
   }

@@ -45,11 +45,9 @@ class LocalLog {
   Status raise_log_start(Offset offset) KZ_EXCLUDES(mutex());  // fails if `offset` is above the high watermark
   void remove_expired_producers(int64_t now_ms);
   void set_producer_expiration(int64_t expiration_ms);
-  std::vector<LogGap> gaps() const KZ_EXCLUDES(mutex());
-  void shorten_gap(LogGap rest);                           // the gap that ends at rest.end was filled up to rest.first
   bool is_closed_or_offline() const KZ_EXCLUDES(mutex());  // a deleted log is closed
-  // Returns the summary from which the cleaner chooses a log, or nullopt if the log is not compacted, closed or
-  // offline. Timestamps are omitted for segments below `cleaned_to`.
+  // Returns the summary from which the cleaner chooses a log, or nullopt if the log is not compacted, has a
+  // gap, or is closed or offline. Timestamps are omitted for segments below `cleaned_to`.
   std::optional<log_state::CleanableLog> cleanable(Offset cleaned_to) const;
 
   // "Work on a log" in docs/internals/storage.md says which work waits for a cleaning pass, and which cancels it.
@@ -82,6 +80,8 @@ class LocalLog {
   // fails with kCancelled.
   Status swap_in(const SegmentList& old, const std::shared_ptr<Segment>& cleaned, uint64_t truncation_count)
       KZ_REQUIRES(job_mutex()) KZ_EXCLUDES(flusher_.flush_mutex_, mutex());
+  // The gap that ends at `end` has been filled up to `next`.
+  Status on_gap_filled(Offset next, Offset end) KZ_REQUIRES(job_mutex()) KZ_EXCLUDES(flusher_.flush_mutex_, mutex());
   // Renames the directory of the future replica and returns the new path.
   using PromoteFuture = std::function<Result<std::string>()>;
   // Calls `promote` and, if it succeeds, takes over the files of `future`, which must be complete and flushed. `future`
@@ -136,7 +136,6 @@ class LocalLog {
   log_state::ProducerStateTable producers_ KZ_GUARDED_BY(mutex());
   bool closed_ KZ_GUARDED_BY(mutex()) = false;
   bool high_watermark_distrusted_ KZ_GUARDED_BY(mutex()) = false;
-  std::vector<LogGap> gaps_ KZ_GUARDED_BY(mutex());  // may start below the log start offset
   Cleaning cleaning_ KZ_GUARDED_BY(mutex()) = Cleaning::kNone;
   std::optional<Now> retention_due_ KZ_GUARDED_BY(mutex());  // of the retention check that is waiting or running
   LogFlusher flusher_;

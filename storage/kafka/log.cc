@@ -14,7 +14,8 @@ namespace kz::storage {
 Log::Log(LogState state, std::shared_ptr<const LogEnvironment> environment, const LogConfig& config)
     : local_(state, std::move(environment), config, [this] { return shared_from_this(); }),
       reader_(local_.segments(), [this] { return shared_from_this(); }),
-      set_aside_(local_.segments(), std::move(state.set_aside)) {}
+      set_aside_(local_.segments(), std::move(state.set_aside)),
+      checkpointed_start_(state.directory_synced ? state.log_start_offset : 0) {}
 
 LogConfig Log::config() const {
   MutexLock lock(mutex());
@@ -443,6 +444,7 @@ AppendResult Log::write_fetched(const Slice& records, LeaderEpoch epoch, Now now
                                   segments().name(), out.first_offset, log_end_offset()));
       if (auto ok = local_.truncate_fully(out.first_offset); !ok)
         return handle_storage_error(ok.error(), "truncating log");
+      checkpointed_start_ = 0;  // it may stem from the name of a segment that is gone now
     }
   }
 
@@ -517,33 +519,40 @@ Result<Offset> Log::write_gap(Offset offset, Bytes records, LeaderEpoch epoch) {
   }
 
   // Append batches until one does not fit in the segment, or does not belong in the gap. A batch belongs there if it
-  // has the next offset, ends within the gap, and has no newer epoch than the record after the gap.
+  // has the next offset, ends within the gap, and has no newer epoch than the record after the gap. A compacted log may
+  // skip offsets, so there the gap is `passed` when the leader sends a batch beyond it.
   const LogConfig config = this->config();
-  const LeaderEpoch epoch_max = epoch_for_offset(gap->end);
+  const LeaderEpoch epoch_after = epoch_for_offset(gap->end);
+  const LeaderEpoch epoch_max = epoch_after >= 0 ? epoch_after : epoch;
   bool fits = true;
   bool belongs = true;
+  bool passed = false;
   for (auto it = batches->begin(); it != batches->end() && fits; ++it) {
     const BatchInfo& info = it->info;
-    belongs =
-        info.base_offset == gap_writer_->next_offset() && info.last_offset < gap->end && info.leader_epoch <= epoch_max;
+    const Offset expected = gap_writer_->next_offset();
+    const bool follows = config.compact ? info.base_offset >= expected : info.base_offset == expected;
+    belongs = follows && info.last_offset < gap->end && info.leader_epoch <= epoch_max;
+    passed = config.compact && info.base_offset >= gap->end;
     if (!belongs) break;
     const Bytes batch = records.subspan(static_cast<size_t>(info.position), static_cast<size_t>(info.size));
     KZ_TRY(fits, gap_writer_->append(info, batch, config));
   }
-  const Offset next = gap_writer_->next_offset();
+  const Offset next = passed ? gap->end : gap_writer_->next_offset();
   if (fits && belongs && next < gap->end) return next;
 
   // The segment is complete. It enters the log like a cleaned segment, in place of an empty one with the same base.
   // An existing segment with that base has no records, because its base offset lies in the gap.
   KZ_TRY(const auto filled, gap_writer_->finish_segment());
-  if (!filled) return fail(Errc::kNotFound, "the leader lacks these records too");
+  if (!filled && !passed) return fail(Errc::kNotFound, "the leader lacks these records too");
   // If the segment was merely full, the writer stays, and continues with the next segment of this gap.
   if (fits) gap_writer_.reset();
-  SegmentList emptied;
-  if (by_base.contains(filled->base())) emptied.push_back(by_base.at(filled->base()));
-  KZ_RETURN_IF_ERROR(local_.swap_in(emptied, filled, before.truncation_count));
-  segments().logger().info("Filled the gap from offset {} to {} with the leader's records", filled->base(), next - 1);
-  local_.shorten_gap({next, gap->end});
+  if (filled) {
+    SegmentList emptied;
+    if (by_base.contains(filled->base())) emptied.push_back(by_base.at(filled->base()));
+    KZ_RETURN_IF_ERROR(local_.swap_in(emptied, filled, before.truncation_count));
+  }
+  segments().logger().info("Filled the gap from offset {} to {} with the leader's records", gap->first, next - 1);
+  KZ_RETURN_IF_ERROR(local_.on_gap_filled(next, gap->end));
 
   // If not even the first batch fitted, it begins the next segment, which accepts a first batch of any size.
   return !fits && next == offset ? write_gap(offset, records, epoch) : next;
@@ -590,6 +599,25 @@ Status Log::set_log_start_offset(Offset offset) {
   return local_.raise_log_start(offset);
 }
 
+// One checkpoint covers all logs of the directory, so the jobs of the others usually find their work done.
+void Log::sync_log_start_offset(ChangeDone done) {
+  const Offset start = log_start_offset();
+  if (durable_log_start_offset() >= start) return done({});
+  segments().env().run_in_background([self = shared_from_this(), start, done = std::move(done)]() mutable {
+    done(self->checkpoint_log_start(start));
+  });
+}
+
+Status Log::checkpoint_log_start(Offset offset) {
+  const auto is_durable = [&] { return checkpointed_start_ >= std::min(offset, log_start_offset()); };
+  if (!segments().env().checkpoint_log_starts) checkpointed_start_ = offset;
+  if (is_durable()) return {};
+  if (local_.is_closed_or_offline()) return fail(Errc::kCancelled, "the log is closed");
+  const Status written = segments().env().checkpoint_log_starts();
+  if (!written) storage_failed(written.error(), "writing the log start offset");
+  return !written || is_durable() ? written : fail(Errc::kCancelled, "the log has left its directory");
+}
+
 void Log::delete_old_segments(Now now, std::move_only_function<void(Result<int>)> done) {
   // Appends would wait behind the job, and the job behind the slow ones of other logs.
   if (set_aside_.empty() && !local_.retention_has_work(now)) return done ? done(0) : void();
@@ -626,14 +654,8 @@ void Log::truncate_to(Offset offset, LeaderEpoch epoch, ChangeDone done) {
       KZ_RETURN_IF_ERROR(saved);
     }
 
-    const Status truncated = offset < segments().first_base() ? local_.truncate_fully(offset) : local_.truncate(offset);
-    if (log_start_offset() >= start || !segments().env().checkpoint_log_starts) return truncated;
-
-    // The truncation has lowered the log start offset. After a crash, the old checkpoint would hide the records that
-    // are appended from now on.
-    const Status written = segments().env().checkpoint_log_starts();
-    if (!written) storage_failed(as_fatal(written.error()), "lowering the log start offset");
-    return truncated ? written : truncated;
+    return after_truncation(start,
+                            offset < segments().first_base() ? local_.truncate_fully(offset) : local_.truncate(offset));
   };
   local_.jobs().submit(JobThread::kDisk, work, std::move(done));
 }
@@ -641,9 +663,19 @@ void Log::truncate_to(Offset offset, LeaderEpoch epoch, ChangeDone done) {
 void Log::truncate_fully_and_start_at(Offset offset, LeaderEpoch epoch, ChangeDone done) {
   const auto work = [this, offset, epoch]() KZ_REQUIRES(job_mutex()) -> Status {
     KZ_RETURN_IF_ERROR(check_truncation(offset, epoch));
-    return local_.truncate_fully(offset);
+    const Offset start = log_start_offset();
+    return after_truncation(start, local_.truncate_fully(offset));
   };
   local_.jobs().submit(JobThread::kDisk, work, std::move(done));
+}
+
+// If a truncation has lowered the log start offset, the old checkpoint would hide the records that are appended from
+// now on after a crash.
+Status Log::after_truncation(Offset old_start, Status truncated) {
+  if (log_start_offset() >= old_start || !segments().env().checkpoint_log_starts) return truncated;
+  const Status written = segments().env().checkpoint_log_starts();
+  if (!written) storage_failed(as_fatal(written.error()), "lowering the log start offset");
+  return truncated ? written : truncated;
 }
 
 Status Log::check_truncation(Offset offset, LeaderEpoch epoch) const {

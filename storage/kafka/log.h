@@ -15,7 +15,8 @@
 //    continue. A truncation or a rename of the directory locks it too, so that no flush works on files that change.
 //
 // 3. The epochs file mutex (LogFlusher::epochs_file_mutex_) is held while leader-epoch-checkpoint is written, by a
-//    flush or together with the checkpoints of the log directory. A rename of the directory locks it too.
+//    flush or together with the checkpoints of the log directory, and while the manifest is written. A rename of the
+//    directory locks it too.
 //
 // 4. The state mutex (LogSegments::mutex_, which Log and LocalLog call mutex()) protects what is in memory: the list of
 //    segments, the leader epochs, the producer state, the configuration, the role and the recovery point. All parts
@@ -56,10 +57,13 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   void append_as_follower(Slice records, LeaderEpoch epoch, Now now, AppendDone done) override;
   void truncate_to(Offset offset, LeaderEpoch epoch, ChangeDone done) override;
   void truncate_fully_and_start_at(Offset offset, LeaderEpoch epoch, ChangeDone done) override;
-  std::vector<LogGap> gaps() const override { return local_.gaps(); }
+  std::vector<LogGap> gaps() const override { return segments().gaps(); }
+  bool has_missing_segments() const override { return segments().has_missing_segments(); }
   void fill_gap(Offset offset, Slice records, LeaderEpoch epoch, OffsetDone done) override;
   void load_batch(Offset offset, std::move_only_function<void(Slice)> done) override;
   Status set_log_start_offset(Offset offset) override;
+  void sync_log_start_offset(ChangeDone done) override;
+  Offset durable_log_start_offset() const override { return std::min<Offset>(checkpointed_start_, log_start_offset()); }
   Result<LogReadInfo> read(Offset from, int64_t max_bytes, Offset upper_bound, ReadLimit read_limit) override;
   Result<LogReadInfo> read_committed(Offset from, int64_t max_bytes, Offset upper_bound, ReadLimit read_limit) override;
   Result<LogReadInfo> read_cached(const LogReadRequest& request) override { return reader_.read_cached(request); }
@@ -109,6 +113,7 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   std::string dir() const KZ_EXCLUDES(mutex()) { return segments().dir(); }
   Offset recovery_point() const;
   log_state::LastRecords last_records() const;
+  void on_log_start_checkpointed(Offset offset) { checkpointed_start_ = offset; }
   Status close() { return local_.close(); }
   // Makes all later operations fail, because the log directory has failed. Performs no I/O.
   void set_offline() { local_.segments().set_offline(); }
@@ -126,6 +131,7 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   // The work of append_as_follower().
   AppendResult write_fetched(const Slice& records, LeaderEpoch epoch, Now now) KZ_REQUIRES(job_mutex())
       KZ_EXCLUDES(&LogFlusher::flush_mutex_, mutex());
+  Status checkpoint_log_start(Offset offset);  // unless `offset` is durable already; waits for the disk
   // See LocalLog.
   Status before_truncation(Offset offset) KZ_REQUIRES(job_mutex()) { return local_.before_truncation(offset); }
   Status exchange_files(Log& future, const LocalLog::PromoteFuture& promote)
@@ -142,6 +148,7 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   Mutex& job_mutex() const KZ_RETURNS_MUTEX(local_.job_mutex()) { return local_.job_mutex(); }
   Mutex& mutex() const KZ_RETURNS_MUTEX(local_.mutex()) { return local_.mutex(); }
   std::optional<AppendFailure> check_writable(LeaderEpoch epoch, WriterRole role) const KZ_REQUIRES(mutex());
+  Status after_truncation(Offset old_start, Status truncated);
   Status check_truncation(Offset offset, LeaderEpoch epoch) const KZ_REQUIRES(job_mutex()) KZ_EXCLUDES(mutex());
   static std::unexpected<AppendFailure> reject(kafka::ErrorCode code, std::string message) {
     return std::unexpected(AppendFailure{code, std::move(message), {}});
@@ -169,6 +176,7 @@ class Log final : public PartitionLog, public std::enable_shared_from_this<Log> 
   LogReader reader_;
   SetAsideRecords set_aside_;
   std::atomic<kafka::LogCompleteness> completeness_{kafka::LogCompleteness()};
+  std::atomic<Offset> checkpointed_start_;
   HistoryBudget history_budget_ KZ_GUARDED_BY(job_mutex());
   std::optional<GapWriter> gap_writer_ KZ_GUARDED_BY(job_mutex());  // between the calls of fill_gap() for one gap
   // Epoch of the latest role change; jobs of older epochs are fenced.

@@ -151,6 +151,7 @@ bool LogDirLoader::load(LogDirectory& d, const LogThreads& threads, const OnLoad
     options.clean_shutdown = clean;
     options.log_start_checkpoint = value(*log_starts);
     options.recovery_point = value(*recovery_points);
+    options.high_watermark = value(*high_watermarks);
     KZ_TRY(LogState state, load_log(fs_, d.path() + "/" + job.name, job.tp, options));
     auto log = std::make_shared<Log>(std::move(state), d.environment(), options.config);
     log->set_high_watermark(value(*high_watermarks));

@@ -265,9 +265,9 @@ namespace {
 // first and the topic id last, so that a crash leaves a shorter log and not one with a gap.
 Status remove_log_in_place(FileSystem& fs, const std::string& dir) {
   KZ_TRY(std::vector<std::string> names, fs.list(dir));
-  std::ranges::sort(names, std::ranges::greater());
+  std::ranges::sort(names, std::ranges::greater());  // which puts the manifest before the segments
   for (const std::string& name : names) {
-    if (offset_of_file(name)) KZ_RETURN_IF_ERROR(fs.remove(dir + "/" + name));
+    if (offset_of_file(name) || name == kManifestName) KZ_RETURN_IF_ERROR(fs.remove(dir + "/" + name));
   }
   KZ_RETURN_IF_ERROR(fs.remove_tree(dir));
   return fs.sync_directory(parent_directory(dir));
@@ -310,11 +310,16 @@ Status LogDirectory::write_checkpoints(CheckpointKind kind) {
   log_state::OffsetCheckpoint high_watermarks;
   const auto due = [kind](CheckpointKind k) { return kind == CheckpointKind::kAll || kind == k; };
 
+  std::vector<std::pair<std::shared_ptr<Log>, Offset>> covered;  // with their log start offsets
   for (const auto& log : logs_()) {
     const TopicPartition& tp = log->topic_partition();
     if (due(CheckpointKind::kRecoveryPoints)) recovery_points[tp] = log->recovery_point();
-    if (due(CheckpointKind::kLogStarts) && log->log_start_offset() > log->segments().first_base())
-      log_starts[tp] = log->log_start_offset();
+    if (due(CheckpointKind::kLogStarts)) {
+      // A crash can bring deleted segments back, so the first segment implies the offset only after a clean close.
+      const bool at_rest = log->local().is_closed_or_offline() && !log->flusher().unsynced();
+      const Offset start = covered.emplace_back(log, log->log_start_offset()).second;
+      if (start > (at_rest ? log->segments().first_base() : 0)) log_starts[tp] = start;
+    }
     if (due(CheckpointKind::kHighWatermarks)) high_watermarks[tp] = log->high_watermark();
     // Writing epochs only with the recovery point is enough: recovery rebuilds later epochs from the batches.
     if (due(CheckpointKind::kRecoveryPoints)) KZ_RETURN_IF_ERROR(log->flusher().write_epochs(DirectorySync::kDeferred));
@@ -324,7 +329,9 @@ Status LogDirectory::write_checkpoints(CheckpointKind kind) {
   if (due(CheckpointKind::kRecoveryPoints)) files.push_back({kRecoveryPointCheckpoint, &recovery_points});
   if (due(CheckpointKind::kLogStarts)) files.push_back({kLogStartCheckpoint, &log_starts});
   if (due(CheckpointKind::kHighWatermarks)) files.push_back({kHighWatermarkCheckpoint, &high_watermarks});
-  return checkpoints_.write(files);
+  KZ_RETURN_IF_ERROR(checkpoints_.write(files));
+  for (const auto& [log, start] : covered) log->on_log_start_checkpointed(start);
+  return {};
 }
 
 void LogDirectory::checkpoint(CheckpointKind kind) {

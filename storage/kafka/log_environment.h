@@ -63,7 +63,7 @@ struct LogEnvironment {
   // Called before a log is truncated to `offset` or deleted (offset 0), so that the cleaner can lower its checkpoint.
   // An error cancels the operation. Optional.
   std::function<Status(const std::string& log_dir, const TopicPartition&, Offset offset)> before_truncation;
-  // Rewrites log-start-offset-checkpoint, after a truncation has lowered a log start offset. Optional.
+  // Durably rewrites log-start-offset-checkpoint, and sets the durable log start offset of each log. Optional.
   std::function<Status()> checkpoint_log_starts;
 };
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <tuple>
 
 #include "core/base/check.h"
 #include "storage/file_error.h"
@@ -21,6 +22,8 @@ LogFlusher::LogFlusher(const LogState& state, LogSegments& segments, const log_s
       recovery_point_(state.recovery_point),
       roll_markers_(state.roll_markers),
       last_snapshot_offset_(state.last_snapshot_offset),
+      manifest_(state.manifest),
+      synced_base_(state.manifest.empty() ? -1 : state.manifest.rbegin()->first),
       directory_dirty_(!state.directory_synced),
       parent_dirty_(state.created),
       topic_id_dirty_(!state.directory_synced && !state.topic_id.is_zero()) {
@@ -72,6 +75,42 @@ Status LogFlusher::write_epochs(DirectorySync directory_sync) {
     return ok;
   }
   return {};
+}
+
+Status LogFlusher::update_manifest() {
+  MutexLock one_writer(epochs_file_mutex_);
+  MutexLock lock(segments_.mutex_);
+  if (segments_.offline() || segments_.files_may_vanish()) return {};  // also after a truncation has failed
+  const std::vector<LogGap> gaps = segments_.gaps_;
+  const std::string directory = segments_.dir_locked();
+  SegmentManifest stored = manifest_;
+  SegmentManifest wanted = manifest_of(segments_.map(), gaps, stored);
+  wanted.erase(wanted.upper_bound(synced_base_), wanted.end());
+  wanted.erase(wanted.lower_bound(unlisted_.first), wanted.lower_bound(unlisted_.second));
+  lock.unlock();
+
+  KZ_RETURN_IF_ERROR(store_manifest(segments_.fs(), directory, stored, std::move(wanted), gaps));
+  lock.lock();
+  manifest_ = std::move(stored);
+  return {};
+}
+
+Result<LogFlusher::Unlisted> LogFlusher::unlist_segments(Offset from, Offset to) {
+  Unlisted unlisted(this);
+  {
+    MutexLock lock(segments_.mutex_);
+    unlisted_ = {from, to};
+  }
+  KZ_RETURN_IF_ERROR(update_manifest());
+  return unlisted;
+}
+
+// The manifest may omit segments, so a failure does no harm. The next flush tries again, and reports its error.
+void LogFlusher::Relist::operator()(LogFlusher* flusher) const {
+  MutexLock lock(flusher->segments_.mutex_);
+  flusher->unlisted_ = {0, 0};
+  lock.unlock();
+  std::ignore = flusher->update_manifest();
 }
 
 Status LogFlusher::flush_if_due(Now now, int64_t flush_ms) {
@@ -171,6 +210,14 @@ Status LogFlusher::flush_to(Offset offset, FlushScope flush_scope) {
   if (ok && parent && !together) ok = segments_.fs().sync_directory(parent_directory(directory));
   if (ok && !together) ok = remove_roll_markers(0, active_base);
 
+  // At a shutdown, a log that has never had a record gets no manifest. Most partitions of a large cluster are idle.
+  if (ok && (flush_scope == FlushScope::kWithActiveSegment ? offset > 0 : names)) {
+    MutexLock lock(segments_.mutex_);
+    synced_base_ = active_base;
+    lock.unlock();
+    ok = update_manifest();
+  }
+
   if (!ok) {
     {
       MutexLock lock(segments_.mutex_);
@@ -264,6 +311,8 @@ Status LogFlusher::close() {
 
 void LogFlusher::exchange(LogFlusher& future) {
   std::swap(recovery_point_, future.recovery_point_);
+  manifest_.swap(future.manifest_);
+  synced_base_ = future.synced_base_;
   roll_markers_.swap(future.roll_markers_);
   last_snapshot_offset_ = future.last_snapshot_offset_;
   epochs_dirty_ = true;

@@ -1,5 +1,5 @@
 // LogFlusher tracks which parts of a log are durable, and syncs the rest. It also writes the log's metadata files: the
-// leader epoch checkpoint, the producer snapshots and partition.metadata.
+// leader epoch checkpoint, the producer snapshots, the manifest and partition.metadata.
 #pragma once
 #include "storage/kafka/log_job_queue.h"
 #include "storage/kafka/log_segments.h"
@@ -41,9 +41,20 @@ class LogFlusher {
   // Removes the markers of the segments in [from, to).
   Status remove_roll_markers(Offset from, Offset to) KZ_REQUIRES(flush_mutex_) KZ_EXCLUDES(&LogSegments::mutex_);
 
+  // Makes the manifest list the current segments, as far as their names are durable.
+  Status update_manifest() KZ_EXCLUDES(epochs_file_mutex_, &LogSegments::mutex_);
+  struct Relist {
+    void operator()(LogFlusher* flusher) const;
+  };
+  using Unlisted = std::unique_ptr<LogFlusher, Relist>;
+  // Keeps the segments in [from, to) out of the manifest until the result is destroyed, which locks the state mutex. A
+  // job calls this before it deletes, replaces or truncates them.
+  Result<Unlisted> unlist_segments(Offset from, Offset to) KZ_EXCLUDES(epochs_file_mutex_, &LogSegments::mutex_);
+
   Offset recovery_point() const KZ_REQUIRES(&LogSegments::mutex_) { return recovery_point_; }
   // After a truncation.
   void reset_recovery_point(Offset offset) KZ_REQUIRES(&LogSegments::mutex_) { recovery_point_ = offset; }
+  void set_synced_base(Offset base) KZ_REQUIRES(&LogSegments::mutex_) { synced_base_ = base; }
   void set_last_snapshot_offset(Offset offset) KZ_REQUIRES(&LogSegments::mutex_) { last_snapshot_offset_ = offset; }
   void add_roll_marker(RollMarker marker) KZ_REQUIRES(&LogSegments::mutex_) { roll_markers_.push_back(marker); }
   void mark_epochs_dirty() KZ_REQUIRES(&LogSegments::mutex_) { epochs_dirty_ = true; }
@@ -67,6 +78,9 @@ class LogFlusher {
   Offset recovery_point_ KZ_GUARDED_BY(segments_.mutex_);
   std::vector<RollMarker> roll_markers_ KZ_GUARDED_BY(segments_.mutex_);  // oldest first; may outlast the segments
   Offset last_snapshot_offset_ KZ_GUARDED_BY(segments_.mutex_);
+  SegmentManifest manifest_ KZ_GUARDED_BY(segments_.mutex_);  // as it is stored
+  Offset synced_base_ KZ_GUARDED_BY(segments_.mutex_);        // the segments up to this one have durable names
+  std::pair<Offset, Offset> unlisted_ KZ_GUARDED_BY(segments_.mutex_){0, 0};
   int64_t last_flush_ms_ KZ_GUARDED_BY(segments_.mutex_) = 0;
   bool directory_dirty_ KZ_GUARDED_BY(segments_.mutex_);         // the partition directory needs a sync
   bool parent_dirty_ KZ_GUARDED_BY(segments_.mutex_) = false;    // the parent directory needs a sync

@@ -52,7 +52,17 @@ Result<bool> LogMove::move() {
   KZ_RETURN_IF_ERROR(current_.before_truncation(0));
   remove_deleted_segments();
 
-  KZ_RETURN_IF_ERROR(current_.exchange_files(*future_, promote_));
+  // Records that were deleted durably on the old disk must stay deleted on the new one. DeleteRecords needs no job, so
+  // it can intervene. The move then takes another round.
+  future_->set_high_watermark(current_.high_watermark());
+  if (!future_->local().raise_log_start(current_.log_start_offset())) return false;
+  KZ_RETURN_IF_ERROR(future_->checkpoint_log_start(future_->log_start_offset()));
+  const auto promote = [this]() -> Result<std::string> {
+    if (current_.log_start_offset() > future_->log_start_offset()) return fail(Errc::kCancelled, "log start offset");
+    return promote_();
+  };
+
+  KZ_RETURN_IF_ERROR(current_.exchange_files(*future_, promote));
   return true;
 }
 
@@ -92,7 +102,7 @@ Status LogMove::compare_sizes() {
 void LogMove::remove_deleted_segments() {
   const std::string dir = future_->dir();
   for (const std::string& name : fs_.list(dir).value_or(std::vector<std::string>())) {
-    if (name.ends_with(kDeletedSuffix)) std::ignore = fs_.remove(dir + "/" + name);
+    if (name.ends_with(kDeletedSuffix) && name != kManifestName) std::ignore = fs_.remove(dir + "/" + name);
   }
 }
 

@@ -54,6 +54,20 @@ Status try_to_read(FileSystem& fs, Segment& segment, Offset offset) {
   return load_into_page_cache(bytes);
 }
 
+// The error for a lookup that needs the records of a missing segment. That loss has been reported, and the segment that
+// the lookup has accessed last is not to blame.
+std::unexpected<Error> missing_records(std::shared_ptr<Segment>& accessed, Offset offset) {
+  accessed = nullptr;
+  return fail(Errc::kCorrupt, "a segment is missing", offset);
+}
+
+// Returns the first offset of the oldest proven gap, or INT64_MAX. The timestamps in a gap are unknown.
+Offset first_missing_offset(const LogSegments& segments) {
+  const std::vector<LogGap> gaps = segments.gaps();
+  const auto proven = std::ranges::find_if(gaps, &LogGap::proven);
+  return proven == gaps.end() ? INT64_MAX : proven->first;
+}
+
 std::vector<AbortedEntry> aborted_in(const SegmentList& segments, Offset from, Offset upper_bound) {
   std::vector<AbortedEntry> found;
   for (const auto& segment : segments)
@@ -109,11 +123,8 @@ Result<LogReadInfo> LogReader::read_cached(const LogReadRequest& request) {
 // others are being loaded. The `done` of a running load then wakes that fetch too, because it wakes all fetches of the
 // partition.
 void LogReader::prefetch(const LogReadRequest& request, std::move_only_function<void()> done) {
-  const LogReadRequest load{.from = request.from,
-                            .max_bytes = request.max_bytes,
-                            .upper_bound = request.upper_bound,
-                            .at_least_one = true,
-                            .skip_deleted_files = true};
+  const LogReadRequest load{
+      .from = request.from, .max_bytes = request.max_bytes, .upper_bound = request.upper_bound, .at_least_one = true};
   {
     MutexLock lock(segments_.mutex_);
     if (!segments_.env().read_pool || !prefetches().begin(load)) return;
@@ -159,7 +170,7 @@ Result<LogReadInfo> LogReader::read(const LogReadRequest& request, DiskWait wait
 // to return and of the upper bound.
 Result<LogReadInfo> LogReader::read_from(const LogReadRequest& request, DiskWait wait,
                                          std::shared_ptr<Segment>& segment, SegmentList* remaining_segments) {
-  const auto [from, max_bytes, upper_bound, at_least_one, committed, skip_deleted_files] = request;
+  const auto [from, max_bytes, upper_bound, at_least_one, committed, unused] = request;
   LogReadInfo out;
   const uint64_t layout = segments_.layout_version();
   for (Offset seek = from;;) {
@@ -169,6 +180,7 @@ Result<LogReadInfo> LogReader::read_from(const LogReadRequest& request, DiskWait
     Offset next_base = INT64_MAX;
     Offset upper = upper_bound;
     int64_t size = 0;
+    bool reaches_gap = false;  // records are missing between this segment and `upper`
 
     // Find the segment under the state mutex. The hints often know both positions from earlier reads and appends.
     {
@@ -184,6 +196,14 @@ Result<LogReadInfo> LogReader::read_from(const LogReadRequest& request, DiskWait
       if (it == segments_.map().begin()) return fail(Errc::kOutOfRange, "fetch offset", from);
       if (it != segments_.map().end()) next_base = it->first;
       last = it == segments_.map().end();
+      for (const LogGap& gap : segments_.gaps_) {
+        if (!gap.proven || gap.end <= from) continue;
+        if (committed && gap.undecided_from >= 0) {
+          if (from >= gap.undecided_from) return missing_records(segment, gap.first);
+          upper = std::min(upper, gap.undecided_from);
+        }
+        reaches_gap = reaches_gap || (gap.end == next_base && gap.first < upper);
+      }
       segment = std::prev(it)->second;
       if (remaining_segments != nullptr) *remaining_segments = segments_.from(seek);
 
@@ -196,10 +216,10 @@ Result<LogReadInfo> LogReader::read_from(const LogReadRequest& request, DiskWait
       start = segments_.hints().find(seek, segment->base());
     }
 
-    // Another program has deleted the segment's file. Consumers may skip it, but a replica must not copy the gap.
+    // Another program has deleted the segment's file.
     if (segment->file_deleted()) {
-      if (!skip_deleted_files && size > 0) return fail(Errc::kCorrupt, "the file was deleted", segment->base());
-      start = limit = 0;  // as if it were empty
+      if (size > 0) return missing_records(segment, seek);
+      start = limit = 0;
     }
 
     // Search the segment for the positions that the hints did not know.
@@ -220,6 +240,7 @@ Result<LogReadInfo> LogReader::read_from(const LogReadRequest& request, DiskWait
       }
     }
     if (!start || *start >= *limit) {
+      if (reaches_gap) return missing_records(segment, seek);
       if (last || next_base >= upper) return out;
       seek = next_base;
       continue;
@@ -267,30 +288,39 @@ Result<TimestampOffset> LogReader::find_by_timestamp(int64_t timestamp) {
 Result<TimestampOffset> LogReader::search_timestamp(int64_t timestamp, std::shared_ptr<Segment>& in) {
   if (segments_.offline()) return fail(Errc::kIo, "log directory is offline");
   const auto segments = segments_.list();
-  for (const auto& segment : segments) {
+  const Offset missing = first_missing_offset(segments_);
+  for (size_t i = 0; i < segments.size() && segments[i]->base() < missing; ++i) {
+    const auto& segment = segments[i];
+    if (segment->size() == 0 || (i + 1 < segments.size() && segments[i + 1]->base() <= segments_.start_offset()))
+      continue;
     const int64_t largest = segment->largest_timestamp();
-    if (largest < timestamp || segment->file_deleted()) continue;
+    if (largest < timestamp) continue;
+    if (segment->file_deleted()) return missing_records(in, segment->base());
     in = segment;
     KZ_TRY(const auto found, segment->find_by_timestamp(timestamp, segments_.start_offset(), segment->size()));
     // As in Kafka, search only the first segment whose largest timestamp reaches the target. Continue only if that
     // timestamp is unknown (INT64_MAX).
     if (found || largest != INT64_MAX) return found.value_or(TimestampOffset{});
   }
+  if (missing != INT64_MAX) return missing_records(in, missing);
   return TimestampOffset{};
 }
 
 Result<TimestampOffset> LogReader::find_max_timestamp(const std::function<LeaderEpoch(Offset)>& epoch_for_offset) {
   return retry_if_segments_changed(0, [&](std::shared_ptr<Segment>& in) -> Result<TimestampOffset> {
     if (segments_.offline()) return fail(Errc::kIo, "log directory is offline");
+    if (const Offset missing = first_missing_offset(segments_); missing != INT64_MAX)
+      return missing_records(in, missing);
     TimestampOffset best;
     for (const auto& segment : segments_.list()) {
       const TimeEntry t = segment->max_timestamp();
-      if (t.timestamp <= best.timestamp || segment->file_deleted()) continue;
+      if (t.timestamp <= best.timestamp) continue;
       best = {t.timestamp, t.offset, -1};
       in = segment;
     }
 
     if (best.timestamp < 0) return best;
+    if (in->file_deleted()) return missing_records(in, best.offset);
     // The time index identifies only the batch: its offset is often that of the batch's last record (KAFKA-16310).
     KZ_TRY(const auto record, in->find_by_timestamp(best.timestamp, in->base(), in->size()));
     if (record) return *record;

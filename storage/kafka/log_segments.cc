@@ -24,13 +24,11 @@ bool is_disk_failure(const Error& error) {
 Failure describe_unreadable(const std::string& file, const Error& error, bool deleted) {
   if (deleted) {
     return {
-        .message = fmt::format(
-            "{} was deleted while the broker was running, so consumers skip its records and followers wait for them",
-            file),
-        .remedy = fmt::format("put the file back. Otherwise, if another replica is in sync, stop this broker and move "
-                              "{} away to replicate it again. If none is, restart this broker to accept the loss. To "
-                              "free up space, lower retention.bytes or use `kz delete-records`",
-                              parent_directory(file)),
+        .message = fmt::format("{} was deleted while the broker was running, so its records cannot be read", file),
+        .remedy = fmt::format("put the file back, or restart this broker while another replica is in sync. Without "
+                              "either, accept the loss: stop this broker, run `rm {}`, and start it. To free up space, "
+                              "lower retention.bytes or use `kz delete-records`",
+                              shell_quote_for_display(parent_directory(file) + "/" + kManifestName)),
         .code = error.code};
   }
   if (is_replaced(error)) return explain("Cannot read " + file, error);
@@ -60,7 +58,9 @@ LogSegments::LogSegments(LogState& state, std::shared_ptr<const LogEnvironment> 
       log_start_(state.log_start_offset),
       log_end_(state.log_end_offset),
       dir_(state.dir),
-      segments_(std::move(state.segments)) {
+      segments_(std::move(state.segments)),
+      gaps_(std::move(state.gaps)) {
+  KZ_ASSERT(std::ranges::is_sorted(gaps_, {}, &LogGap::end));
   KZ_ASSERT(!segments_.empty());
   KZ_ASSERT(segments_.begin()->first <= log_start_ && log_start_ <= log_end_);
   KZ_ASSERT(segments_.rbegin()->first <= log_end_);
@@ -107,8 +107,7 @@ bool LogSegments::report_unreadable(Segment& segment, Offset offset, const Error
       missing || is_corruption(error) || error.code == Errc::kIo || error.code == Errc::kPermission;
   if (!concerns_file) return false;
 
-  // If the whole directory is gone, its disk may only be unmounted. The segment does not count as deleted then, so
-  // readers do not skip it.
+  // If the whole directory is gone, its disk may only be unmounted. The segment does not count as deleted then.
   const std::string file = segment.file().current_path();
   const bool deleted = missing && !fs_.exists(file) && fs_.exists(parent_directory(file));
   const bool fails_over = is_disk_failure(error) && failover_helps();
@@ -146,6 +145,19 @@ void LogSegments::report_readable(Segment& segment) {
 std::vector<UnreadableSegment> LogSegments::unreadable() const {
   MutexLock lock(mutex_);
   return unreadable_;
+}
+
+std::vector<LogGap> LogSegments::gaps() const {
+  MutexLock lock(mutex_);
+  std::vector<LogGap> out = gaps_;
+  std::erase_if(out, [this](const LogGap& gap) { return gap.end <= start_offset(); });
+  for (LogGap& gap : out) gap.first = std::max(gap.first, start_offset());
+  return out;
+}
+
+bool LogSegments::has_missing_segments() const {
+  const auto is_deleted = [](const UnreadableSegment& u) { return u.segment->file_deleted() && u.segment->size() > 0; };
+  return std::ranges::any_of(gaps(), &LogGap::proven) || std::ranges::any_of(unreadable(), is_deleted);
 }
 
 std::string LogSegments::dir() const {
@@ -251,6 +263,8 @@ void LogSegments::begin_truncation() {
 
 void LogSegments::finish_truncation(Offset offset, SegmentMap remaining) {
   segments_ = std::move(remaining);
+  const Offset oldest = segments_.begin()->first;
+  std::erase_if(gaps_, [&](const LogGap& gap) { return gap.end > offset || gap.end <= oldest; });
   ++truncation_count_;  // a cleaning pass may have begun since invalidate_views()
   KZ_ASSERT(truncating_ && !segments_.empty() && active()->base() <= offset);
   truncating_ = false;
@@ -282,6 +296,7 @@ Result<std::string> LogSegments::rename_for_deletion(const std::string& new_name
 void LogSegments::exchange(LogSegments& future, const std::string& path) {
   future.dir_ = std::exchange(dir_, path);
   segments_.swap(future.segments_);
+  gaps_.clear();  // in the copy, they may lie inside a segment
   for (const auto& [base, segment] : segments_) segment->on_renamed(path);
   log_dir_.exchange(future.log_dir_);
   active_size_ = active()->size();

@@ -27,7 +27,8 @@ struct UnreadableSegment {
 // A member of LocalLog. Thread-safe: mutex_ is the state mutex of the whole log, which "Locks" in log.h explains.
 class LogSegments {
  public:
-  LogSegments(LogState& state, std::shared_ptr<const LogEnvironment> environment);  // moves the segments out of `state`
+  LogSegments(LogState& state,
+              std::shared_ptr<const LogEnvironment> environment);  // moves the segments and gaps out of `state`
 
   const TopicPartition& topic_partition() const { return tp_; }
   const std::string& name() const { return tp_name_; }  // "topic-0"
@@ -48,6 +49,9 @@ class LogSegments {
   bool report_unreadable(Segment& segment, Offset offset, const Error& error) KZ_EXCLUDES(mutex_);
   void report_readable(Segment& segment) KZ_EXCLUDES(mutex_);
   std::vector<UnreadableSegment> unreadable() const KZ_EXCLUDES(mutex_);
+  // See PartitionLog.
+  std::vector<LogGap> gaps() const KZ_EXCLUDES(mutex_);
+  bool has_missing_segments() const KZ_EXCLUDES(mutex_);
 
   std::string dir() const KZ_EXCLUDES(mutex_);
   Status sync_directory_entries() KZ_EXCLUDES(mutex_);
@@ -121,6 +125,7 @@ class LogSegments {
   bool truncating_ KZ_GUARDED_BY(mutex_) = false;  // the files are being truncated; segments_ and the offsets are stale
   bool renamed_for_deletion_ KZ_GUARDED_BY(mutex_) = false;  // or about to be renamed
   std::vector<UnreadableSegment> unreadable_ KZ_GUARDED_BY(mutex_);
+  std::vector<LogGap> gaps_ KZ_GUARDED_BY(mutex_);  // may lie below the log start offset
   ReadPositionHints hints_ KZ_GUARDED_BY(mutex_);
 };
 

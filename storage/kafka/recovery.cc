@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <tuple>
 
 #include "core/base/check.h"
 #include "core/base/corruption.h"
@@ -121,8 +122,8 @@ bool is_unfinished_metadata(std::string_view name) {
   constexpr std::string_view kTemporary = ".tmp";
   if (!name.ends_with(kTemporary)) return false;
   name.remove_suffix(kTemporary.size());
-  return name == kEpochCheckpointName || name == kPartitionMetadataName || name.ends_with("index") ||
-         name.ends_with(kSnapshotSuffix);
+  return name == kEpochCheckpointName || name == kPartitionMetadataName || name == kManifestName ||
+         name.ends_with("index") || name.ends_with(kSnapshotSuffix);
 }
 
 // Removes deleted files, and completes or rolls back an interrupted segment swap. Returns the remaining file names. In
@@ -147,8 +148,8 @@ Result<std::set<std::string>> remove_temporary_files(FileSystem& fs, const std::
     if (name.ends_with(kCleanedSuffix)) min_cleaned = std::min(min_cleaned, offset_of_file(name).value_or(INT64_MAX));
   for (const auto& name : listed) {
     const bool incomplete_swap = name.ends_with(kSwapSuffix) && offset_of_file(name).value_or(0) >= min_cleaned;
-    // The name of a roll marker ends in .deleted too, so that Apache Kafka removes it. Recovery still needs it.
-    if (RollMarker::parse(name)) continue;
+    // These names end in .deleted too, so that Apache Kafka removes the files. Recovery still needs them.
+    if (RollMarker::parse(name) || name == kManifestName) continue;
     if (name.ends_with(kDeletedSuffix) || is_unfinished_metadata(name) || incomplete_swap)
       KZ_RETURN_IF_ERROR(drop(name));
   }
@@ -226,6 +227,8 @@ class LogLoader {
     KZ_RETURN_IF_ERROR(read_topic_id());
     KZ_RETURN_IF_ERROR(read_epochs());
     KZ_RETURN_IF_ERROR(open_segments());
+    KZ_RETURN_IF_ERROR(compare_with_manifest());
+    KZ_RETURN_IF_ERROR(keep_offset_range());
     if (epochs_corrupt_) KZ_RETURN_IF_ERROR(rebuild_epochs());
 
     read_roll_markers();
@@ -234,14 +237,9 @@ class LogLoader {
     KZ_RETURN_IF_ERROR(remove_obsolete_roll_markers());
 
     derive_offsets();
+    KZ_RETURN_IF_ERROR(list_gaps());
     KZ_RETURN_IF_ERROR(load_producers());
-
-    out_.gaps = find_gaps(fs_, dir_, out_.tp, out_.segments, ends_);
-    for (const LogGap& gap : out_.gaps) {
-      if (gap.end <= out_.log_start_offset) continue;
-      loader_log().warn("The log in {} has a gap from offset {} to {}; as a follower, this broker fetches it again",
-                        dir_, gap.first, gap.end - 1);
-    }
+    KZ_RETURN_IF_ERROR(list_segments());
 
     assert_invariants();
     return std::move(out_);
@@ -333,6 +331,87 @@ class LogLoader {
     }
     out_.segments.emplace(base, std::move(segment));
     return {};
+  }
+
+  // Finds the listed segments that are missing or shorter, and those that have lost their transaction index.
+  Status compare_with_manifest() {
+    if (!names_.contains(kManifestName)) return {};
+    KZ_TRY(const std::string text, fs_.read_file(dir_ + "/" + kManifestName));
+    out_.manifest = parse_manifest(text);
+    for (const auto& [base, listed] : out_.manifest) {
+      const auto found = out_.segments.find(base);
+      if (found == out_.segments.end()) {
+        if (listed.bytes > 0 || base == out_.manifest.rbegin()->first) lost_.push_back(base);
+      } else if (found->second->size() < listed.bytes) {
+        lost_.push_back(base);
+      } else if (found->second->txn_index().size() < listed.aborted_transactions) {
+        if (corrupt_indexes_.insert(base).second && (clean_ || base < recovery_point_))
+          loader_log().warn("The transaction index of {} is missing or incomplete; rebuilding it",
+                            found->second->file().path());
+      }
+    }
+    return {};
+  }
+
+  // Puts an empty segment at each end of the log that has lost one. The lost offsets then are a gap between two
+  // segments: the log start offset does not pass them, and no new record reuses them.
+  Status keep_offset_range() {
+    if (lost_.empty()) return {};
+    const auto add_empty = [this](Offset base) -> Status {
+      KZ_TRY(auto segment, Segment::create(fs_, dir_, base, options_.now_ms));
+      out_.segments.emplace(base, std::move(segment));
+      created_segment_ = true;
+      return {};
+    };
+
+    const Offset last = lost_.back();
+    if (out_.segments.empty() || (out_.segments.rbegin()->first < last &&
+                                  out_.segments.rbegin()->second->read_next_offset().value_or(0) <= last)) {
+      Offset end = last;
+      for (const Offset checkpointed : {options_.recovery_point, options_.high_watermark})
+        if (checkpointed > end && checkpointed - last <= INT32_MAX) end = checkpointed;
+      loader_log().error("{}/{} is missing. The log continues at offset {}, the highest that its checkpoints know",
+                         dir_, segment_file_name(last, kLogSuffix), end);
+      KZ_RETURN_IF_ERROR(add_empty(end));
+    }
+
+    const auto [first_base, first] = *out_.segments.begin();
+    if (lost_.front() >= first_base || start_ >= first_base) return {};
+    KZ_RETURN_IF_ERROR(add_empty(lost_.front()));
+    // Retention dates an empty segment by its file, and must not wait for this one longer than for the next.
+    std::ignore = fs_.set_modified(out_.segments.begin()->second->file().path(), first->largest_timestamp());
+    return {};
+  }
+
+  Status list_gaps() {
+    KZ_TRY(out_.gaps, proven_gaps(fs_, dir_, out_.segments, lost_, out_.log_start_offset));
+    for (const LogGap& gap : find_gaps(fs_, dir_, out_.tp, out_.segments, ends_))
+      if (std::ranges::count(out_.gaps, gap.end, &LogGap::end) == 0) out_.gaps.push_back(gap);
+    std::ranges::sort(out_.gaps, {}, &LogGap::end);
+
+    for (const LogGap& gap : out_.gaps) {
+      if (gap.end <= out_.log_start_offset) continue;
+      loader_log().warn("The log in {} has a gap from offset {} to {}; as a follower, this broker fetches it again{}",
+                        dir_, gap.first, gap.end - 1,
+                        gap.proven ? ". Until then, reads of it fail, and `kz status` names the remedies" : "");
+    }
+    return {};
+  }
+
+  // A lack of resources must not prevent the log from loading.
+  Status replace_manifest(SegmentManifest wanted) {
+    const Status stored = store_manifest(fs_, dir_, out_.manifest, std::move(wanted), out_.gaps);
+    return stored || is_resource_exhausted(stored.error()) ? Status{} : stored;
+  }
+
+  Status list_segments() {
+    if (out_.log_end_offset == 0 && out_.manifest.empty()) return {};  // most partitions of a large cluster are idle
+    SegmentManifest wanted = manifest_of(out_.segments, out_.gaps, out_.manifest);
+    if (wanted != out_.manifest && !out_.directory_synced) {
+      if (const Status synced = fs_.sync_directory(dir_); !synced)
+        return is_resource_exhausted(synced.error()) ? Status{} : synced;
+    }
+    return replace_manifest(std::move(wanted));
   }
 
   // A marker overrides the checkpointed recovery point, which may predate a truncation or the topic's creation.
@@ -472,9 +551,9 @@ class LogLoader {
       const bool leaves_gap = truncated_bytes > 0 && !unflushed && !last && out_.producers.end_offset() < next_base;
       if (leaves_gap) {
         loader_log().error(
-            "The log in {} now has a gap from offset {} to {}, which consumers skip. In a compacted topic, replication "
-            "does not fill it: if another replica is in sync, stop this broker, move that directory away and start the "
-            "broker again",
+            "The log in {} now has a gap from offset {} to {}, where its records were corrupt. In a compacted topic, "
+            "replication may not fill it: if another replica is in sync, stop this broker, move that directory away "
+            "and start the broker again",
             dir_, out_.producers.end_offset(), next_base - 1);
       }
       read_end(*it->second);
@@ -499,6 +578,7 @@ class LogLoader {
     }
 
     if (!later_segments) return {};
+    KZ_RETURN_IF_ERROR(replace_manifest({out_.manifest.begin(), out_.manifest.lower_bound(base)}));
     while (out_.segments.rbegin()->first > base) {  // from the end, so that a crash cannot leave a gap
       Segment& last = *out_.segments.rbegin()->second;
       loader_log().warn("Deleting segment {} because an earlier segment was truncated", last.file().path());
@@ -537,6 +617,7 @@ class LogLoader {
 
       loader_log().warn("Deleting all segments of {} because its end {} is smaller than its start {}",
                         partition_directory(out_.tp), out_.log_end_offset, start_);
+      KZ_RETURN_IF_ERROR(replace_manifest({}));
       for (const auto& [base, segment] : out_.segments) KZ_RETURN_IF_ERROR(remove_segment(fs_, dir_, *segment));
       KZ_RETURN_IF_ERROR(
           sync_if_possible(fs_, dir_));  // the next checkpoint omits the log start offset that hides them
@@ -622,6 +703,7 @@ class LogLoader {
   LogState out_;
   std::set<std::string> names_;       // file names in the directory
   std::set<Offset> corrupt_indexes_;  // segments without a usable index
+  std::vector<Offset> lost_;          // the listed segments that are missing or shorter, oldest first
   std::map<Offset, Offset> ends_;     // see read_end()
   log_state::EpochCache epochs_on_disk_;
   bool epochs_corrupt_ = false;

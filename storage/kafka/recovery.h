@@ -8,6 +8,7 @@
 #include "core/log_state/epoch_cache.h"
 #include "storage/kafka/producer_snapshot.h"
 #include "storage/kafka/roll_marker.h"
+#include "storage/kafka/segment_manifest.h"
 #include "storage/kafka/set_aside.h"
 
 namespace kz::storage {
@@ -28,6 +29,7 @@ struct LogState {
   Offset last_snapshot_offset = 0;
   SetAsideDirectories set_aside;
   std::vector<LogGap> gaps;
+  SegmentManifest manifest;                  // as it is stored
   std::vector<Offset> overlapping_segments;  // the base offsets of those that end in a later segment
   bool created = false;                      // the directory is new
   bool directory_synced = false;             // the directory is unchanged since a clean shutdown
@@ -41,6 +43,7 @@ struct LoadOptions {
   int64_t now_ms = 0;
   int64_t producer_expiration_ms = 86'400'000;
   std::shared_ptr<log_state::ProducerBudget> producer_budget{};  // optional
+  Offset high_watermark = 0;                                     // from the checkpoint
 };
 
 // Loads the log in an existing directory, which may be empty. Corrupt data is repaired and is not an error. The caller

@@ -42,7 +42,7 @@ class Segment {
   Offset base() const { return base_; }
   int64_t size() const { return size_.load(std::memory_order_acquire); }
   CachedFile& file() { return file_; }
-  // Whether another program has deleted the log file. Reads then skip the segment, and appends go to a new one.
+  // Whether another program has deleted the log file. Reads then fail, and appends go to a new one.
   bool file_deleted() const { return file_deleted_; }
   void set_file_deleted(bool deleted) { file_deleted_ = deleted; }
 

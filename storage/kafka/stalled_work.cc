@@ -74,7 +74,15 @@ void find_lost_records(const Log& log, std::vector<StalledWork>& out) {
                                "`--dismiss` to accept the loss",
                                shell_quote_for_display(path), replay)});
   }
-  if (const std::vector<LogGap> gaps = log.gaps(); !gaps.empty()) {
+  const std::vector<LogGap> gaps = log.gaps();
+  if (const auto proven = std::ranges::find_if(gaps, &LogGap::proven); proven != gaps.end()) {
+    out.push_back({StalledWork::Kind::kRepair, tp,
+                   fmt::format("{} has a gap from offset {} to {}, where reads fail because a segment is missing",
+                               partition_directory(tp), proven->first, proven->end - 1),
+                   fmt::format("restart this broker while a replica that has these records can lead; if none has them, "
+                               "accept the loss: stop this broker, run `rm {}`, and start it",
+                               shell_quote_for_display(log.dir() + "/" + kManifestName))});
+  } else if (!gaps.empty()) {
     out.push_back({StalledWork::Kind::kRepair, tp,
                    fmt::format("{} has a gap from offset {} to {}, which consumers skip while this replica leads",
                                partition_directory(tp), gaps[0].first, gaps[0].end - 1),

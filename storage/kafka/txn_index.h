@@ -31,6 +31,10 @@ class TxnIndex {
   Status sync();
   Status write_buffered();  // writes entries deferred by a full disk or a lack of file descriptors; does not sync
   std::vector<AbortedEntry> entries() const;
+  int64_t size() const {  // in entries; does not wait for the disk
+    MutexLock lock(entries_mutex_);
+    return std::ssize(entries_);
+  }
   void on_renamed(std::string path) {
     MutexLock lock(mutex_);
     file_.on_renamed(std::move(path));

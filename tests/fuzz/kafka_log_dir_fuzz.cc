@@ -58,6 +58,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     rest.erase(0, length);
   }
   disk.put(stem + ".log", rest);
+  disk.put(std::string("/d/t-0/") + storage::kManifestName, disk.contents(stem + ".snapshot"));
   (void)storage::RollMarker::parse(rest);
   (void)storage::read_clean_shutdown(disk, "/d");
   const bool clean = (data[0] & 1) != 0;

@@ -1,8 +1,10 @@
-// Handles DeleteRecords: advances the log start offset and responds when all live followers have advanced theirs.
+// Handles DeleteRecords: advances the log start offset and responds when it is durable on the leader and on all live
+// followers. Apache's broker responds before it writes its checkpoint.
 // Source: KafkaApis.handleDeleteRecordsRequest, ReplicaManager.deleteRecords, DelayedDeleteRecords @ 3.4.0; KIP-107.
 #include "core/kafka/message/delete_records.h"
 
 #include <algorithm>
+#include <atomic>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -49,7 +51,13 @@ class DeleteRecordsOperation final : public DelayedOperation {
 
     // The followers learn the new offset from a fetch response, and report their own in the next request.
     for (const Slot& slot : slots_) {
-      if (slot.partition) slot.partition->add_waiter(Partition::kFollowerLogStart, shared_from_this());
+      if (!slot.partition) continue;
+      slot.partition->add_waiter(Partition::kFollowerLogStart, shared_from_this());
+      slot.partition->log().sync_log_start_offset(
+          [partition = slot.partition, failed = slot.sync_failed](Status synced) {
+            *failed = !synced;
+            partition->wake_all();
+          });
     }
     // The session cancels the operation if the connection closes. start() calls try_complete() now, after each wake-up
     // by a partition, and at the timeout.
@@ -61,13 +69,15 @@ class DeleteRecordsOperation final : public DelayedOperation {
   struct Slot {
     std::shared_ptr<Partition> partition;  // null if the partition was rejected
     Offset target = 0;
+    std::shared_ptr<std::atomic<bool>> sync_failed = std::make_shared<std::atomic<bool>>(false);
   };
 
-  // Returns the lowest log start offset of the leader and the live followers.
-  KafkaResult<Offset> low_watermark(const Partition& partition) const {
-    if (partition.log().offline()) return std::unexpected(ErrorCode::kKafkaStorageError);
+  // Returns the lowest durable log start offset of the leader and the live followers.
+  KafkaResult<Offset> low_watermark(const Slot& slot) const {
+    const Partition& partition = *slot.partition;
+    if (partition.log().offline() || *slot.sync_failed) return std::unexpected(ErrorCode::kKafkaStorageError);
     KZ_TRY(const auto followers, partition.followers(false));
-    Offset low = partition.log().log_start_offset();
+    Offset low = partition.log().durable_log_start_offset();
     const MetadataImagePtr image = broker_.image();
     for (const FollowerPosition& f : followers) {
       if (image->alive(f.id)) low = std::min(low, f.log_start);
@@ -82,7 +92,7 @@ class DeleteRecordsOperation final : public DelayedOperation {
       for (auto& result : topic.partitions) {
         const Slot& slot = slots_[i++];
         if (!slot.partition) continue;
-        const auto low = low_watermark(*slot.partition);
+        const auto low = low_watermark(slot);
         result.low_watermark = low.value_or(-1);
         result.error_code = ErrorCode::kNone;
         if (!low) {

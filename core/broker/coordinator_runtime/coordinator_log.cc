@@ -197,6 +197,18 @@ bool CoordinatorLog::load_records(const ElectedPartition& elected, int32_t buffe
   if (read) return true;
 
   const int32_t number = elected.coordinator_epoch->partition;
+  const auto retry = [&](std::string_view why) {
+    defer_load(elected);
+    bool first = false;
+    update_owned(*elected.coordinator_epoch, [&](Owned& owned) { first = !std::exchange(owned.warned, true); });
+    if (first) log_.warn("{}; retrying", why);
+    return false;
+  };
+
+  // Without the records of a missing segment, the state would be outdated.
+  if (read.error().code == Errc::kWouldBlock)
+    return retry(fmt::format("Cannot load {}-{}: a segment is missing, see `kz status`", topic_, number));
+
   const std::string reason = fmt::format("Error loading {}-{}: {}", topic_, number, error_text(read.error()));
   // replay() skips corrupt batches. It only fails with corruption if a segment file is shorter than the open log
   // believes, because another program has cut it. A retry would fail again, so the state loaded so far is served.
@@ -216,16 +228,12 @@ bool CoordinatorLog::load_records(const ElectedPartition& elected, int32_t buffe
 
   // The log directory is still online, as it is when file descriptors have run out, so the load is retried. Only the
   // first failure is logged.
-  defer_load(elected);
-  bool first = false;
-  update_owned(*elected.coordinator_epoch, [&](Owned& owned) { first = !std::exchange(owned.warned, true); });
-  if (first) log_.warn("{}; retrying", reason);
-  return false;
+  return retry(reason);
 }
 
 // Reads the partition's log from its start to its current end, `buffer_bytes` at a time, and passes each record to
 // `each`. It stops early, without an error, if the coordinator resigns or the broker stops. Neither this function nor
-// the read verifies the CRC of a batch.
+// the read verifies the CRC of a batch. Fails with kWouldBlock while a segment is missing.
 Status CoordinatorLog::replay(const ElectedPartition& elected, int32_t buffer_bytes, size_t& skipped,
                               const Replay& each) const {
   PartitionLog& log = elected.partition->log();
@@ -255,6 +263,8 @@ Status CoordinatorLog::replay(const ElectedPartition& elected, int32_t buffer_by
     if (!kafka::for_each_legacy_record(message.bytes(), outer, static_cast<size_t>(INT32_MAX), replay_one)) ++skipped;
   };
 
+  const Status missing = fail(Errc::kWouldBlock, "loading without a segment");
+  if (log.has_missing_segments() && !log.offline()) return missing;
   Offset at = log.log_start_offset();
   Offset end = log.log_end_offset();
   if (planted_bugs.load_to_high_watermark) end = log.high_watermark();
@@ -270,6 +280,7 @@ Status CoordinatorLog::replay(const ElectedPartition& elected, int32_t buffer_by
     // The corrupt batch may be a later one, so read the first batch alone.
     if (found_corruption(found)) found = log.read(at, 1, end, ReadLimit::kAtLeastOneBatch);
     if (found_corruption(found)) {
+      if (log.has_missing_segments()) return missing;
       skip_corruption(at);
       continue;
     }

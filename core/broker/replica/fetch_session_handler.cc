@@ -45,6 +45,14 @@ void FetchSessionHandler::add_partition(const TopicPartition& tp, const Partitio
   changed_.push_back(tp);
 }
 
+void FetchSessionHandler::set_log_start_offset(const TopicPartition& tp, Offset offset) {
+  const auto it = partitions_.find(tp);
+  if (it == partitions_.end() || it->second.removed) return;
+  PartitionFetch fetch = it->second.fetch;
+  fetch.params.log_start_offset = offset;
+  add_partition(tp, fetch);
+}
+
 void FetchSessionHandler::remove_partition(const TopicPartition& tp) {
   const auto it = partitions_.find(tp);
   if (it == partitions_.end() || it->second.removed) return;

@@ -22,6 +22,8 @@ class FetchSessionHandler {
   };
   // Includes the partition in future fetches, replacing its previous parameters.
   void add_partition(const TopicPartition& tp, const PartitionFetch& fetch);
+  // Changes that one parameter, if the partition is being fetched.
+  void set_log_start_offset(const TopicPartition& tp, Offset offset);
   void remove_partition(const TopicPartition& tp);
   bool has_partitions() const { return partitions_.size() > removed_count_; }
   bool has_all_topic_ids() const { return without_id_.empty(); }

@@ -140,9 +140,10 @@ void ReplicaFetcher::add_to_session(const TopicPartition& tp, PartitionFetchStat
   fetch.params.current_leader_epoch = f.epoch;
   fetch.params.fetch_offset = f.repair ? f.repair->fetch_offset() : log.log_end_offset();
   fetch.params.last_fetched_epoch = f.repair ? f.repair->last_fetched_epoch() : log.latest_epoch();
-  fetch.params.log_start_offset = f.reported_log_start = log.log_start_offset();
+  fetch.params.log_start_offset = f.reported_log_start = log.durable_log_start_offset();
   fetch.params.partition_max_bytes = config_.partition_max_bytes;
   session_.add_partition(tp, fetch);
+  sync_log_start(tp, f);
 
   // A repair that gets no records must not keep the replica out of the ISR, so it ends after kRepairWaitMax. While the
   // leader is unreachable, or once the log is known to differ from the leader's, the wait starts again instead.
@@ -156,6 +157,28 @@ void ReplicaFetcher::add_to_session(const TopicPartition& tp, PartitionFetchStat
               leader_, waiting.repair->fetch_offset(), tp.topic, tp.partition);
     end_repair(tp, waiting);
     send();
+  });
+}
+
+// The leader acknowledges DeleteRecords with the log start offsets that its followers report, so a follower reports
+// only a durable one. The fetches continue during the sync.
+void ReplicaFetcher::sync_log_start(const TopicPartition& tp, PartitionFetchState& f) {
+  PartitionLog& log = f.partition->log();
+  if (f.syncing_log_start || f.reported_log_start >= log.log_start_offset() || log.offline()) return;
+  f.syncing_log_start = true;
+
+  auto report = lifetime_.guard([this, tp] {
+    const auto found = followed_.find(tp);
+    if (found == followed_.end()) return;
+    PartitionFetchState& now = found->second;
+    now.syncing_log_start = false;
+    now.reported_log_start = now.partition->log().durable_log_start_offset();
+    session_.set_log_start_offset(tp, now.reported_log_start);
+    sync_log_start(tp, now);
+  });
+  log.sync_log_start_offset([report, pause = config_.backoff, &executor = executor_](Status synced) {
+    if (synced) return executor.post(report);
+    executor.post([report, pause, &executor] { executor.after(pause, report); });
   });
 }
 

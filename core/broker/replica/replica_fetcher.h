@@ -73,6 +73,7 @@ class ReplicaFetcher {
     Offset leader_high_watermark = -1;  // from the first response in this epoch, or the latest one with records
     // The log start offset in the fetch session. Retention advances the log's own without notifying the fetcher.
     Offset reported_log_start = -1;
+    bool syncing_log_start = false;
     // The log end offset before the leader of this epoch made the follower truncate records that it had sent itself.
     Offset retracted_end = -1;
     bool retraction_logged = false;
@@ -89,6 +90,7 @@ class ReplicaFetcher {
 
   void on_fenced(const TopicPartition& tp, uint64_t generation);
   void add_to_session(const TopicPartition& tp, PartitionFetchState& f);
+  void sync_log_start(const TopicPartition& tp, PartitionFetchState& f);
   void send();
   void handle_response(Result<kafka::FetchResponse> response, int16_t version);
   void process_partition(const TopicPartition& tp, PartitionFetchState& f,

@@ -12,6 +12,12 @@ from kzlib.kafka.cluster import Cluster
 from kzlib.scenarios import damage, replica_repair
 
 
+def set_back(segments, count):
+    """Makes a stopped replica look as if it had fetched only `count` of its segments."""
+    for file in [*segments[count:], segments[0].with_name("kz-segments.deleted")]:
+        file.unlink()
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("seed, count", damage.runs(60))
 def test_random_damage(kz, tmp_path, seed, count):
@@ -28,8 +34,7 @@ def test_a_follower_does_not_fetch_a_batch_with_a_corrupt_offset_again(kz, tmp_p
     with contextlib.closing(Cluster(kz, tmp_path, ("kz", "kz"), replica_repair.CONFIG)) as cluster:
         leader, follower = cluster.brokers
         replicated = replica_repair.write_and_stop_follower(cluster, "t", 200)  # one batch in each segment
-        for segment in replicated[5:]:
-            segment.unlink()
+        set_back(replicated, 5)
         leader.stop()
         corrupt = leader.data / "t-0" / replicated[9].name
         damage.overwrite(corrupt, 6, b"\4")  # offset 9 becomes 1033
@@ -53,8 +58,7 @@ def test_a_follower_waits_for_a_segment_that_was_deleted_on_the_leader(kz, tmp_p
     with contextlib.closing(Cluster(kz, tmp_path, ("kz", "kz"), replica_repair.CONFIG)) as cluster:
         leader, follower = cluster.brokers
         replicated = replica_repair.write_and_stop_follower(cluster, "t", 200)
-        for segment in replicated[5:]:
-            segment.unlink()
+        set_back(replicated, 5)
         leader.stop()
         leader.start()
         deleted = leader.data / "t-0" / replicated[9].name
@@ -81,8 +85,8 @@ def test_a_deleted_segment_is_reported_in_the_log_the_metrics_and_the_status(kz,
         oldest = broker.data / f"t-0/{0:020}.log"
         oldest.unlink()
 
-        consumed = cluster.tool("console-consumer", "--topic=t", "--partition=0", "--offset=0", "--max-messages=1")
-        assert consumed.stdout == "second\n"
+        consumed = cluster.tool("consume", "t", check=1)
+        assert consumed.stdout == ""
         problem = f"{oldest} was deleted while the broker was running"
         assert broker.process.output().count(problem) == 1
         assert f"broker 0: {problem}" in cluster.tool("status", check=0).stdout

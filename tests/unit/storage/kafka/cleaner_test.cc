@@ -28,9 +28,11 @@ TEST_CASE("compaction keeps the last record of each key below the active segment
   // The old files are removed after the delete delay, and no temporary files remain.
   f.logs->remove_due(kTime + 60'000);
   const auto names = f.disk.list("/a/t-0");
-  for (const std::string& name : *names)
+  for (const std::string& name : *names) {
+    if (name == kManifestName) continue;
     CHECK_MESSAGE((!name.ends_with(kDeletedSuffix) && !name.ends_with(kSwapSuffix) && !name.ends_with(kCleanedSuffix)),
                   name);
+  }
   // Restart after a clean shutdown.
   f.cleaner->stop();
   f.logs->shutdown();
@@ -370,7 +372,7 @@ TEST_CASE("delete.retention.ms and file.delete.delay.ms of Long.MaxValue never e
   }
   CHECK(f.contents().at(0) == Stored{"gone", "", true, kTime});
   f.logs->remove_due(kTime + 60'000);
-  CHECK(std::ranges::any_of(*f.disk.list("/a/t-0"), [](const auto& name) { return name.ends_with(kDeletedSuffix); }));
+  CHECK(std::ranges::any_of(*f.disk.list("/a/t-0"), [](const auto& name) { return name.ends_with(".log.deleted"); }));
 }
 
 TEST_CASE("a cleaning pass ends without removing records if the new settings retain more") {

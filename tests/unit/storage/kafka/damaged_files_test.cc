@@ -39,12 +39,6 @@ struct StoppedLog : LogFixture {
     find_lost_records(log, found);
     return found.empty() ? "" : found[0].problem;
   }
-  // The base offsets of the batches that a consumer gets.
-  static std::vector<Offset> consume(Log& log, Offset from) {
-    const LogReadRequest request{
-        .from = from, .max_bytes = INT64_MAX, .upper_bound = INT64_MAX, .skip_deleted_files = true};
-    return base_offsets(log.reader().read(request, DiskWait::kAllowed).value().records);
-  }
   const int64_t batch_bytes = std::ssize(batch_of(2).bytes());
 };
 
@@ -140,7 +134,7 @@ TEST_CASE("a read does not follow a wrong entry in the middle of an index") {
   }
 }
 
-TEST_CASE("a transaction index of zeros is rebuilt") {
+TEST_CASE("a transaction index that is missing, empty or of zeros is rebuilt") {
   LogFixture f;
   const auto log = f.create();
   REQUIRE(append(
@@ -148,7 +142,10 @@ TEST_CASE("a transaction index of zeros is rebuilt") {
   REQUIRE(append(*log, kafka::build_end_txn_marker(0, kTime, 0, 1, 0, {kafka::ControlType::kAbort, 0}), 0,
                  AppendOrigin::kCoordinator));
   REQUIRE(log->close());
-  f.disk.put(f.dir + "/" + segment_file_name(0, kTxnIndexSuffix), std::string(TxnIndex::kEntrySize, '\0'));
+  const std::string path = f.dir + "/" + segment_file_name(0, kTxnIndexSuffix);
+  SUBCASE("missing") { REQUIRE(f.disk.remove(path)); }
+  SUBCASE("empty") { f.disk.put(path, ""); }
+  SUBCASE("zeros") { f.disk.put(path, std::string(TxnIndex::kEntrySize, '\0')); }
   CHECK(f.load(true)->aborted_transactions(0, 2).at(0).producer_id == 1);
 }
 
@@ -202,13 +199,15 @@ TEST_CASE("a log goes on after its index files were deleted, and the next start 
   CHECK(!f.disk.contents(f.file(20, kIndexSuffix)).empty());
 }
 
-TEST_CASE("only consumers skip a segment that was deleted by hand, until it is back") {
+TEST_CASE("no read skips a segment that was deleted by hand, until it is back") {
   StoppedLog f;
   const auto log = f.start();
   REQUIRE(f.disk.rename(f.file(0), "/data/away"));
   CHECK(log->read(0, 1, INT64_MAX, ReadLimit::kAtLeastOneBatch).error().code == Errc::kCorrupt);
-  CHECK(f.consume(*log, 0).front() == 10);
-  CHECK(log->find_by_timestamp(kTime).value().offset == 10);
+  CHECK(read_bases(*log, 10).front() == 10);
+  CHECK(log->find_by_timestamp(kTime).error().code == Errc::kCorrupt);
+  CHECK(log->find_by_timestamp(kTime + 50).value().offset == 10);
+  CHECK(log->has_missing_segments());
   CHECK(log->log_start_offset() == 0);  // otherwise the followers would delete their copies
   log->reader().recheck_unreadable();
   CHECK(f.problem(*log).starts_with(f.file(0) + " was deleted"));
@@ -251,7 +250,7 @@ TEST_CASE("appends continue after the active segment was deleted by hand") {
     f.disk.open_files().close_idle(SIZE_MAX);
     REQUIRE(f.disk.remove(f.file(20)));
     REQUIRE(append(*log, batch_of(2), 101));
-    CHECK(f.consume(*log, 20) == std::vector<Offset>{end});
+    CHECK(read_bases(*log, end) == std::vector<Offset>{end});
     CHECK(log->close());
     CHECK(f.failures.empty());
   }

@@ -41,6 +41,18 @@ struct GapFixture : LogFixture {
     log->fill_gap(offset, Slice::copy_of(records), 100, next.take());
     return next.get();
   }
+  // The offsets of the gaps.
+  using Ranges = std::vector<std::pair<Offset, Offset>>;
+  Ranges gaps() const {
+    Ranges out;
+    for (const LogGap& gap : log->gaps()) out.emplace_back(gap.first, gap.end);
+    return out;
+  }
+  bool read_fails(Offset offset) const {
+    const auto read = log->read(offset, 1, INT64_MAX, ReadLimit::kAtLeastOneBatch);
+    return !read && read.error().code == Errc::kCorrupt;
+  }
+  void remove_manifest() { REQUIRE(disk.remove(dir + "/" + storage::kManifestName)); }
   void check_complete() {
     CHECK(log->gaps().empty());
     for (size_t i = 0; i < batches.size(); ++i)
@@ -75,7 +87,7 @@ TEST_CASE("a gap is filled in place, with its aborted transactions") {
   }
   REQUIRE(f.disk.remove(f.path(6)));
   f.log = f.load(true);
-  REQUIRE(f.log->gaps() == std::vector<LogGap>{{first, 9}});
+  REQUIRE(f.gaps() == GapFixture::Ranges{{first, 9}});
   for (Offset next = first; next < 9;) {
     const Offset offset = std::exchange(next, f.fill(next, next + batches_per_fetch));
     REQUIRE(next > offset);
@@ -93,7 +105,7 @@ TEST_CASE("a gap stays as far as the leader lacks the records too, and the later
   CHECK(f.fill(3, 6, 9) == 3);
   CHECK(f.fill(3, 4) == 4);
   CHECK(f.fill(4, 6, 9) == 4);
-  CHECK(f.log->gaps() == std::vector<LogGap>{{4, 6}});
+  CHECK(f.gaps() == GapFixture::Ranges{{4, 6}});
   CHECK(f.log->log_end_offset() == 12);
   SUBCASE("DeleteRecords ends the report") {
     f.log->set_high_watermark(12);
@@ -123,10 +135,99 @@ TEST_CASE("a power failure leaves no part of an unfinished segment in a gap") {
 TEST_CASE("a gap that compaction may have made is not reported") {
   GapFixture f;
   REQUIRE(f.disk.remove(f.path(3)));
+  f.remove_manifest();
   SUBCASE("the topic is compacted") { f.config.compact = true; }
   SUBCASE("it was compacted here") {
     REQUIRE(storage::write_checkpoint(f.disk, "/data", storage::kCleanerCheckpoint, {{f.tp, 6}}));
   }
   SUBCASE("it was compacted on the leader") { f.disk.put(f.path(0), f.batches[0] + f.batches[2]); }
   CHECK(f.load(true)->gaps().empty());
+}
+
+TEST_CASE("reads fail at a missing segment, across restarts, until it is filled, put back or given up") {
+  for (const bool compact : {false, true}) {
+    for (const Offset base : {0, 3, 6, 9}) {
+      for (const std::string_view remedy : {"fill", "put back", "give up"}) {
+        CAPTURE(compact);
+        CAPTURE(base);
+        CAPTURE(remedy);
+        GapFixture f;
+        f.config.compact = compact;
+        const std::string contents = f.disk.contents(f.path(base));
+        REQUIRE(f.disk.remove(f.path(base)));
+        for (const bool clean : {true, false}) {
+          f.log.reset();
+          f.disk.sync_all();
+          f.log = f.load(clean, 12);
+          REQUIRE(f.gaps() == GapFixture::Ranges{{base, base + 3}});
+          CHECK((f.log->log_start_offset() == 0 && f.log->log_end_offset() == 12));
+          for (Offset offset = 0; offset < 12; ++offset) CHECK(f.read_fails(offset) == (offset / 3 == base / 3));
+          CHECK(!f.log->find_by_timestamp(kTime + 1));
+          CHECK(!f.log->find_max_timestamp());
+          CHECK(!f.log->local().cleanable(0));
+          CHECK(f.log->segments().unreadable().empty());
+        }
+
+        if (remedy == "fill") REQUIRE(f.fill(base, base + 3) == base + 3);
+        REQUIRE(f.log->close());
+        if (remedy == "put back") f.disk.put(f.path(base), contents);
+        if (remedy == "give up") f.remove_manifest();
+        f.log = f.load(true, 12);
+        CHECK(!f.log->has_missing_segments());
+        CHECK(!f.read_fails(base));
+        if (remedy != "give up") f.check_complete();
+      }
+    }
+  }
+}
+
+TEST_CASE("a transaction whose marker may be in a missing segment is not served as committed") {
+  GapFixture f;
+  REQUIRE(f.disk.remove(f.path(3)));
+  f.log = f.load(true);
+  const auto read = [&](Offset from) { return f.log->read_committed(from, INT64_MAX, 12, ReadLimit::kStrict); };
+  CHECK(base_offsets(read(0).value().records) == std::vector<Offset>{0});
+  CHECK(read(1).error().code == Errc::kCorrupt);
+  CHECK(read(6));
+}
+
+TEST_CASE("a gap of a compacted log is filled with what the leader has kept of it") {
+  for (const Offset kept : {5, 6}) {
+    GapFixture f;
+    f.config.compact = true;
+    REQUIRE(f.disk.remove(f.path(3)));
+    f.log = f.load(true);
+    CHECK(f.fill(3, kept, 8) == 6);
+    CHECK(read_bases(*f.log, 3).front() == kept);
+    CHECK(f.load(false, 12)->gaps().empty());
+  }
+}
+
+TEST_CASE("filling a gap at the end of the log restores the producer state") {
+  GapFixture f;
+  f.log = f.load(true);
+  REQUIRE(truncate(*f.log, 3));
+  REQUIRE(f.log->flush());
+  REQUIRE(f.disk.remove(f.path(0)));
+  REQUIRE(f.disk.remove(f.path(3)));
+  std::ignore = storage::remove_snapshot(f.disk, f.dir, 3);
+  f.log = f.load(false, 3);
+  REQUIRE(f.fill(0, 3) == 3);
+  CHECK(f.log->txn_state(9, 0).open);
+}
+
+TEST_CASE("retention does not wait for a missing first segment") {
+  GapFixture f;
+  REQUIRE(f.disk.remove(f.path(0)));
+  f.log = f.load(true);
+  f.log->set_high_watermark(6);
+  CHECK(delete_old_segments(*f.log, kTime + f.config.retention_ms) == 0);
+  CHECK(delete_old_segments(*f.log, kTime + f.config.retention_ms + 1) == 2);
+  CHECK(f.load(false, 12)->gaps().empty());
+}
+
+TEST_CASE("a malformed manifest proves nothing") {
+  CHECK(storage::parse_manifest("0\n1\n3 70 2\n") == storage::SegmentManifest{{3, {70, 2}}});
+  for (const char* text : {"", "0\n1\n3 70 2", "0\n2\n3 70 2\n", "0\n1\n3 70\n", "0\n1\n3 70 2 1\n", "0\n1\n-3 70 2\n"})
+    CHECK(storage::parse_manifest(text).empty());
 }

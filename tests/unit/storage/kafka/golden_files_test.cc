@@ -139,7 +139,7 @@ TEST_CASE("the same batches produce the same files as Apache Kafka") {
         CHECK(names.erase(name) == 1);
         CHECK(hex(f.disk.read_file(f.dir + "/" + name).value_or("")) == hex(bytes));
       }
-      CHECK(names.empty());
+      CHECK(names == std::set<std::string>{storage::kManifestName});
     }
   }
 }

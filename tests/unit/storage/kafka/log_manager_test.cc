@@ -326,6 +326,30 @@ TEST_CASE("a checkpointed log start offset survives a crash") {
   CHECK(m->find({"t", 0})->log_start_offset() == 3);
 }
 
+TEST_CASE("a synced log start offset survives a power failure, also if retention has just reached it") {
+  for (const Offset start : {3, 4}) {
+    ManagerFixture f;
+    {
+      auto m = f.started({"/a"});
+      auto log = make(*m, {"t", 0});
+      log->set_config({.segment_bytes = 100});
+      for (int i = 0; i < 3; ++i) REQUIRE(append(*log, batch_of(2)));
+      REQUIRE(log->flush());
+      log->set_high_watermark(6);
+      REQUIRE(log->set_log_start_offset(start));
+      REQUIRE(delete_old_segments(*log, kTime) == start / 2);
+      CHECK(log->durable_log_start_offset() == 0);
+      const AsyncResult<Status> synced;
+      log->sync_log_start_offset(synced.take());
+      REQUIRE(synced.get());
+      CHECK(log->durable_log_start_offset() == start);
+      CHECK(f.disk.contents("/a/log-start-offset-checkpoint") == fmt::format("0\n1\nt 0 {}\n", start));
+    }
+    f.disk.power_loss();
+    CHECK(f.started({"/a"})->find({"t", 0})->log_start_offset() == start);
+  }
+}
+
 TEST_CASE("directories that are not partitions are ignored") {
   ManagerFixture f;
   f.disk.put("/a/lost+found/x", "1");

@@ -328,7 +328,7 @@ class LogModel {
     const Offset recovery_point = log_->recovery_point();
     if (!log_->flusher().write_epochs(storage::DirectorySync::kDeferred)) return;
     checkpointed_recovery_point_ = recovery_point;
-    checkpointed_start_ = log_->log_start_offset() > log_->segments().first_base() ? log_->log_start_offset() : 0;
+    checkpointed_start_ = log_->log_start_offset();
   }
 
   void commit() {
@@ -424,6 +424,7 @@ class LogModel {
     const Offset start = log_->log_start_offset();
     expect(log_->log_end_offset() == end_, "wrong log end offset", log_->log_end_offset());
     expect(start <= start_max_, "the log start offset has advanced", start);
+    expect(!log_->has_missing_segments(), "a segment counts as missing", start);
     read_everything();
     const auto aborted = log_->aborted_transactions(start, INT64_MAX);
     for (auto it = batches_.lower_bound(start); it != batches_.end(); ++it) {

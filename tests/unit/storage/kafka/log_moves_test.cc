@@ -181,12 +181,27 @@ TEST_CASE("segments that the future log deleted do not outlive the move (KAFKA-1
   copy.delete_old_segments({{}, kTime});
   const auto deleted_files = [&](const std::string& dir) {
     const std::vector<std::string> names = f.disk.list(dir).value();
-    return std::ranges::count_if(names, [](const std::string& name) { return name.ends_with(kDeletedSuffix); });
+    return std::ranges::count_if(
+        names, [](const std::string& name) { return name.ends_with(kDeletedSuffix) && name != kManifestName; });
   };
   REQUIRE(deleted_files(copy.dir()) > 0);
   REQUIRE(complete_move(*f.m) == true);
   f.m->remove_due(kTime + 60'000);
   CHECK(deleted_files("/b/t-0") == 0);
+}
+
+TEST_CASE("the destination of a move has the log start offset before it takes over") {
+  Moving f;
+  REQUIRE(f.m->move_to(kTp, "/b"));
+  REQUIRE(follow(dynamic_cast<Log&>(*f.m->future_of(kTp).log), Slice::copy_of(f.contents())));
+  REQUIRE(f.log->set_log_start_offset(3));
+  std::string checkpoint;
+  f.disk.on_path_change([&](const std::string&, const std::string& to) {
+    if (to == "/b/t-0") checkpoint = f.disk.contents("/b/log-start-offset-checkpoint");
+  });
+  REQUIRE(complete_move(*f.m) == true);
+  f.disk.on_path_change({});
+  CHECK(checkpoint == "0\n1\nt 0 3\n");
 }
 
 TEST_CASE("a future log that replaces a lost current log does not count as complete") {

@@ -147,6 +147,10 @@ export const findingsZh: Record<string, string> = {
   "`{command}` lists them on that broker's host": "在该 Broker 的主机上执行 `{command}` 可列出这些目录",
   "{partition} has a gap from offset {#first} to {#last}, which consumers skip while this replica leads":
     "{partition} 缺少偏移量 {#first} 到 {#last} 的消息；该副本担任 Leader 期间，消费者会跳过这一段",
+  "{partition} has a gap from offset {#first} to {#last}, where reads fail because a segment is missing":
+    "{partition} 丢失了日志段，缺少偏移量 {#first} 到 {#last} 的消息，读取这一段会失败",
+  "restart this broker while a replica that has these records can lead; if none has them, accept the loss: stop this broker, run `{command}`, and start it":
+    "确认有保存着这些消息的副本可以接任 Leader，再重启此 Broker；如果没有这样的副本，可确认放弃这些消息：停止此 Broker，执行 `{command}`，再启动它",
   "restart this broker while a replica that has these records can lead; if none has them, remove the records before offset {#offset} with `{command}`, or wait for retention":
     "确认有保存着这些消息的副本可以接任 Leader，再重启此 Broker；如果没有这样的副本，用 `{command}` 删除偏移量 {#offset} 之前的消息，或等待其过期",
   "the log in {path} has topic id {old}, but the topic's id is {id}":

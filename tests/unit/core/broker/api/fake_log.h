@@ -31,6 +31,9 @@ class FakeLog final : public PartitionLog {
   std::vector<std::move_only_function<void()>> held;
   AppendQueueState queue_state = AppendQueueState::kHasRoom;
   bool is_offline = false;
+  bool hold_start_syncs = false;
+  std::vector<ChangeDone> start_syncs;
+  std::atomic<Offset> durable_start = 0;
   bool cold = false;  // the records are not in the page cache
   std::move_only_function<void()> prefetched;
   mutable std::atomic<int> visits = 0;  // grows whenever a fetch looks at this log
@@ -191,6 +194,13 @@ class FakeLog final : public PartitionLog {
     start_ = offset;
     return {};
   }
+  void sync_log_start_offset(ChangeDone done) override {
+    if (hold_start_syncs) return start_syncs.push_back(std::move(done));
+    durable_start = start_.load();
+    done({});
+  }
+  Offset durable_log_start_offset() const override { return durable_start; }
+  bool has_missing_segments() const override { return false; }
   void set_config(const LogConfig& config) override { config_ = config; }
   LogConfig config() const override { return config_; }
   std::vector<AbortedTxn> aborted_transactions(Offset, Offset) override { return aborted; }

@@ -172,6 +172,27 @@ TEST_CASE("DeleteRecords raises the log start, up to the high watermark") {
   CHECK(remove("k", 0).error_code == ErrorCode::kPolicyViolation);
 }
 
+TEST_CASE("DeleteRecords responds only after the log start offset is durable") {
+  DataFixture f;
+  f.make_topic("t", 1);
+  append_offsets(f, "t", f.batch({"a", "b", "c"}));
+  auto& log = f.store.log("t", 0);
+  log.hold_start_syncs = true;
+  kafka::DeleteRecordsRequest request;
+  request.timeout_ms = 1000;
+  request.topics.push_back({"t", {{0, 2}}});
+  for (const bool fails : {true, false}) {
+    const auto sent = f.send(request, 2);
+    f.reactor.run();
+    REQUIRE(sent->pending());
+    if (!fails) log.durable_start = 2;
+    std::exchange(log.start_syncs, {}).at(0)(fails ? Status(fail(Errc::kDiskFull)) : Status());
+    f.reactor.run();
+    const auto result = f.decode<kafka::DeleteRecordsResponse>(*sent, 2).topics.at(0).partitions.at(0);
+    CHECK(result.error_code == (fails ? ErrorCode::kKafkaStorageError : ErrorCode::kNone));
+  }
+}
+
 TEST_CASE("DeleteRecords responds after all live followers have advanced their log start offset") {
   DataFixture f;
   f.make_topic("t", 1, {1, 2}, {7, 8, 9});

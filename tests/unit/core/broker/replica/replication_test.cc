@@ -346,7 +346,7 @@ TEST_CASE("a follower whose log directory has failed stops fetching") {
   CHECK(f.store.log("t", 0).high_watermark() == 0);
 }
 
-TEST_CASE("a follower reports a log start offset that its own retention has advanced") {
+TEST_CASE("a follower reports a log start offset that its own retention has advanced, once it is durable") {
   ReplicationFixture f;
   client::test::FakeCluster leaders(f.connector);
   Offset reported = -1;
@@ -369,9 +369,21 @@ TEST_CASE("a follower reports a log start offset that its own retention has adva
   response.responses.emplace_back().topic = "t";
   auto& partition = response.responses[0].partitions.emplace_back();
   partition.high_watermark = partition.log_start_offset = 3;
-  const auto poll = leaders.last_request;
-  leaders.reply(poll.conn, poll.id, poll.version, response);
+  const auto respond = [&] {
+    const auto poll = leaders.last_request;
+    leaders.reply(poll.conn, poll.id, poll.version, response);
+    f.executor.advance(ms(10));
+  };
+  copy.hold_start_syncs = true;
+  respond();
+  CHECK(reported == 0);
+
+  REQUIRE(copy.start_syncs.size() == 1);
+  copy.durable_start = 3;
+  copy.start_syncs[0]({});
   f.executor.advance(ms(10));
+  response.responses.clear();
+  respond();
   CHECK(reported == 3);
 }
 
