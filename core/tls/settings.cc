@@ -57,7 +57,7 @@ Fallible<Settings> read_settings(const std::string& prefix, const Lookup& lookup
   }
   out.verify_server_name = boolean("hostnameVerification", true);
   out.verify_client_name = out.verify_server_name && boolean("clientHostnameVerification", prefix == "ssl.quorum.");
-  out.reverse_dns_lookup = boolean("allowReverseDnsLookup", true);
+  out.reverse_dns_lookup = boolean("allowReverseDnsLookup", false);
   if (const auto value = text("handshakeDetectionTimeoutMillis"); !value.empty()) {
     const auto n = parse_integer<int64_t>(value);
     if (!n) return failure(fmt::format("{}handshakeDetectionTimeoutMillis={}: not a number", prefix, value));

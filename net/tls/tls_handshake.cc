@@ -317,7 +317,11 @@ void TlsHandshakes::verify_hostname(Attempt& attempt) {
   if (matches_host(attempt.config, certificate, attempt.peer.address.ip())) return end(attempt.id, {});
 
   const bool has_name = !host.empty() && parse_numeric(host, 0).empty();
-  if (has_name || !settings.reverse_dns_lookup) return end(attempt.id, fail(kTlsRejected, kHostMismatch));
+  if (has_name) return end(attempt.id, fail(kTlsRejected, kHostMismatch));
+  static constexpr const char* kAddressMismatch =
+      "the certificate does not match the host name: it lacks the peer's IP address, and allowReverseDnsLookup is "
+      "false";
+  if (!settings.reverse_dns_lookup) return end(attempt.id, fail(kTlsRejected, kAddressMismatch));
   const auto on_name = [this, weak = attempt.weak_from_this()](const std::string& name) {
     const auto self = weak.lock();
     if (!self) return;

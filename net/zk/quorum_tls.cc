@@ -35,7 +35,9 @@ QuorumTls::~QuorumTls() {
 Fallible<QuorumTls::Contexts> QuorumTls::load(const QuorumTlsOptions& options) {
   Contexts out;
   out.accepting.allow_plaintext = options.allow_plaintext;
-  KZ_TRY(out.accepting.context, TlsContext::make(options.settings, TlsSide::kServer));
+  tls::Settings accepting = options.settings;
+  accepting.reverse_dns_lookup = options.reverse_dns_on_accept;
+  KZ_TRY(out.accepting.context, TlsContext::make(accepting, TlsSide::kServer));
   if (options.encrypted) {
     KZ_TRY(out.connecting.context, TlsContext::make(options.settings, TlsSide::kClient));
   }

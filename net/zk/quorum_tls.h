@@ -20,6 +20,7 @@ struct QuorumTlsOptions {
   tls::Settings settings;              // ssl.quorum.*
   bool encrypted = false;              // sslQuorum: connect with TLS, and require it on our ports
   bool allow_plaintext = false;        // portUnification: our ports accept both TLS and plaintext
+  bool reverse_dns_on_accept = true;   // replaces settings.reverse_dns_lookup for the servers that connect to our ports
   bool reload = false;                 // sslQuorumReloadCertFiles: new connections use changed stores
   Duration reload_interval = ms(500);  // how often to check the stores for changes
 };

@@ -293,7 +293,7 @@ constexpr ZooKeyMeaning kZooMeanings[] = {
     {"ssl.quorum.*", "", "TLS settings for connections between servers. The keys are the same as for ssl.*."},
     {"ssl.*", "", "TLS settings for client connections: key store, trust store, protocols and cipher suites."},
     {"IPAuthenticationProvider.usexforwardedfor", "false",
-     "Whether the AdminServer takes a client's address from the end of X-Forwarded-For. Only safe behind a proxy."},
+     "Whether the AdminServer takes a client's address from the end of X-Forwarded-For."},
     {"X509AuthenticationProvider.superUser", "", "X.500 principal of a client certificate that has superuser access."},
     {"DigestAuthenticationProvider.superDigest", "", "Digest of the superuser's credentials, as super:HASH."},
     {"DigestAuthenticationProvider.enabled", "true", "Whether the digest authentication scheme is enabled."},
@@ -385,9 +385,8 @@ constexpr ZooTlsKey kZooTlsKeys[] = {
     {"clientHostnameVerification", "true for ssl.quorum, otherwise false", "true or false",
      "Whether the certificate of a connecting peer must match its host name too. Has no effect if hostnameVerification "
      "is false."},
-    {"allowReverseDnsLookup", "true", "true or false",
-     "Whether host name verification accepts the reverse DNS name of the peer's address. In Apache ZooKeeper 3.9.5, "
-     "the default is true only for ssl.quorum."},
+    {"allowReverseDnsLookup", "true when ssl.quorum accepts a connection, otherwise false", "true or false",
+     "Whether host name verification accepts the reverse DNS name of the peer's address."},
     {"handshakeDetectionTimeoutMillis", "5000", "milliseconds",
      "How long a port that accepts both plaintext and TLS waits for the first bytes."},
     {"crl", "false", "true or false",

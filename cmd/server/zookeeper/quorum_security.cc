@@ -78,6 +78,10 @@ Fallible<std::shared_ptr<const net::QuorumTls>> quorum_tls(net::Reactor& reactor
     return std::make_shared<net::QuorumTls>();
   }
   net::QuorumTlsOptions options;
+  // A port has no other name with which to compare the certificate of a connecting server. A forged name gains nothing
+  // there: the holder of any trusted certificate passes this check from its own host.
+  options.reverse_dns_on_accept =
+      settings.reverse_dns_lookup || !config.values.contains("ssl.quorum.allowReverseDnsLookup");
   options.settings = std::move(settings);
   options.encrypted = config.quorum_tls;
   options.allow_plaintext = config.quorum_port_unification;

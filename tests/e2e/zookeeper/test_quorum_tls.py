@@ -178,6 +178,27 @@ def lines_of(member, *words):
     return [line for line in member.process.output().splitlines() if all(word in line for word in words)]
 
 
+@pytest.mark.parametrize(
+    "host, lookup, failure",
+    [
+        ("localhost", "", None),
+        ("localhost", "false", "TLS handshake with /"),
+        ("127.0.0.1", "", "Cannot open channel"),
+        ("127.0.0.1", "true", None),
+    ],
+)
+def test_by_default_reverse_dns_names_only_a_connecting_server(kz, authority, tmp_path, host, lookup, failure):
+    extra = TLS + stores(authority.issue("named", names="DNS:localhost"), authority.pem)
+    extra += f"ssl.quorum.allowReverseDnsLookup={lookup}\n" if lookup else ""
+    with Ensemble(kz, tmp_path, {1: "kz", 2: "kz"}, extra=extra, hosts={1: host, 2: host}) as e:
+        e.start()
+        if failure:
+            wait_for("the rejection", lambda: any(lines_of(e[n], failure, "allowReverseDnsLookup") for n in (1, 2)))
+            assert e.modes() == {1: None, 2: None}
+        else:
+            e.wait_serving()
+
+
 MISCONFIGURATIONS = {
     "unknown authority": (
         lambda own, other: TLS + stores(other.issue("server", names=certs.HERE), own.pem),

@@ -13,6 +13,7 @@ from kzlib.system import namespaces
 from kzlib.zookeeper import zklib
 
 NETTY = "serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory\n"
+REVERSE_DNS = {"zookeeper.ssl.allowReverseDnsLookup": "true"}
 
 
 @pytest.fixture(scope="module")
@@ -99,7 +100,7 @@ def test_zk_cli_over_tls(kz, ca, which, request, tmp_path):
     run(kz, "zookeeper-shell", f"localhost:{server.secure}", "ls", "/", "-zk-tls-config-file", settings, check=0)
     p = run(kz, "zookeeper-shell", f"localhost:{server.secure}", "-zk-tls-config-file", settings, "ls", "/", check=0)
     assert "shell" in p.stdout
-    # Host name verification succeeds, because 127.0.0.1 resolves to localhost.
+    # Host name verification succeeds, because 127.0.0.1 resolves to localhost and reverse DNS is allowed.
     p = run(
         kz,
         "zk-cli",
@@ -107,7 +108,7 @@ def test_zk_cli_over_tls(kz, ca, which, request, tmp_path):
         f"127.0.0.1:{server.secure}",
         "get",
         "/shell",
-        env={"CLIENT_JVMFLAGS": client_flags(ca)},
+        env={"CLIENT_JVMFLAGS": client_flags(ca, **REVERSE_DNS)},
         check=0,
     )
     # Failures report their cause.
@@ -177,15 +178,37 @@ def test_certificate_for_another_host_is_rejected(kz, ca, tmp_path):
 
 def test_a_port_on_all_addresses_finds_the_name_of_an_ipv4_client(kz, ca, tmp_path):
     secure = kzlib.free_port()
-    extra = f"secureClientPort={secure}\nssl.clientHostnameVerification=true\n{server_keys(ca)}"
-    server = zklib.ZkServer(kz, tmp_path, extra).start()
+    extra = f"secureClientPort={secure}\nssl.clientHostnameVerification=true\nssl.allowReverseDnsLookup=true\n"
+    server = zklib.ZkServer(kz, tmp_path, extra + server_keys(ca)).start()
     flags = ["-Dzookeeper.client.secure=true", *certs.flags(certs.java_keys(ca.dir / "server.pem", ca.pem))]
+    flags.append("-Dzookeeper.ssl.allowReverseDnsLookup=true")
     try:
         run(
             kz, "zk-cli", "-server", f"127.0.0.1:{secure}", "ls", "/", env={"CLIENT_JVMFLAGS": " ".join(flags)}, check=0
         )
     finally:
         server.stop()
+
+
+def test_clients_trust_reverse_dns_only_on_request(kz, ca, ours, tmp_path):
+    """The server's certificate has only the name localhost."""
+    address = f"127.0.0.1:{ours.secure}"
+    rejection = "it lacks the peer's IP address, and allowReverseDnsLookup is false"
+    shell = kz, "zk-cli", "-server", address, "-timeout"
+    assert rejection in run(*shell, 2000, "ls", "/", env={"CLIENT_JVMFLAGS": client_flags(ca)}, check=1).stderr
+    run(*shell, 30000, "ls", "/", env={"CLIENT_JVMFLAGS": client_flags(ca, **REVERSE_DNS)}, check=0)
+
+    properties = tmp_path / "server.properties"
+    properties.write_text(
+        f"broker.id=0\nlisteners=PLAINTEXT://127.0.0.1:{kzlib.free_port()}\nlog.dirs={tmp_path}/logs\n"
+        f"zookeeper.connect={address}/reverse\nzookeeper.ssl.client.enable=true\n"
+        f"zookeeper.ssl.keystore.location={ca.dir}/client.pem\nzookeeper.ssl.truststore.location={ca.pem}\n"
+    )
+    broker = kzlib.Process([kz, "kafka-server-start", properties], tmp_path / "broker.log")
+    try:
+        wait_for("the broker to reject the server", lambda: rejection in broker.output())
+    finally:
+        broker.stop()
 
 
 def test_a_reverse_dns_name_must_resolve_to_the_address(kz, ca, tmp_path):
@@ -198,7 +221,7 @@ def test_a_reverse_dns_name_must_resolve_to_the_address(kz, ca, tmp_path):
         p = run(
             *namespaces.with_hosts_file(tmp_path / "hosts"),
             kz, "zk-cli", "-server", f"127.0.0.1:{secure}", "-timeout", 4000, "ls", "/",
-            env={"CLIENT_JVMFLAGS": client_flags(ca)}, check=1,
+            env={"CLIENT_JVMFLAGS": client_flags(ca, **REVERSE_DNS)}, check=1,
         )  # fmt: skip
         assert "the certificate does not match the host name" in p.stderr
     finally:
