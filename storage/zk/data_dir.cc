@@ -7,6 +7,7 @@
 #include "core/base/error_text.h"
 #include "core/text/escape.h"
 #include "storage/zk/file_names.h"
+#include "storage/zk/log_markers.h"
 #include "storage/zk/txn_log_reader.h"
 
 namespace kz::storage::zk {
@@ -14,6 +15,7 @@ namespace {
 
 constexpr int kSnapshotsTried = 100;
 constexpr const char* kVersionDir = "/version-2";
+constexpr const char* kInitializeFile = "/initialize";
 constexpr size_t kRewriteBytes = 256 * 1024;
 
 template <class... A>
@@ -25,7 +27,13 @@ std::unexpected<DataDirFailure> directory_failure(const Error& error, std::strin
   return std::unexpected(DataDirFailure{error, std::move(message), true});
 }
 
-bool begins_epoch(Zxid zxid) { return (zxid & 0xffffffff) == 0; }
+// Returns true if `next`, which is higher, can be the transaction after `last`.
+bool continues_history(Zxid last, Zxid next, Zxid initial_counter) {
+  constexpr Zxid kCounterMask = 0xffffffff;
+  if (next == last + 1) return true;
+  const bool first_of_epoch = (next >> 32) != (last >> 32) || (last & kCounterMask) == 0;
+  return first_of_epoch && ((next & kCounterMask) == 1 || (next & kCounterMask) == initial_counter + 1);
+}
 
 // A killed process may have left the end of its log only in the page cache. After a failed sync the kernel marks such
 // pages clean, so they must be rewritten to reach the disk. Nothing in the file shows that its last sync succeeded.
@@ -95,19 +103,30 @@ DataDirResult<std::unique_ptr<DataDir>> DataDir::open(FileSystem& fs, DataDirOpt
   std::unique_ptr<DataDir> dir(new DataDir(fs, std::move(options)));
   KZ_RETURN_IF_ERROR(dir->make_directory(dir->log_dir_, "data"));
   KZ_RETURN_IF_ERROR(dir->make_directory(dir->snapshot_dir_, "snap"));
-  auto lock = fs.lock(dir->options_.data_dir + kLockFile);
-  if (!lock && lock.error().code == Errc::kLocked)
-    return directory_failure(
-        lock.error(), fmt::format("Data directory {} is in use by another server; stop it, or use another dataDir",
-                                  dir->options_.data_dir));
-  if (!lock)
-    return directory_failure(lock.error(), fmt::format("Cannot write to snap directory {}: {}", dir->snapshot_dir_,
-                                                       error_text(lock.error())));
-  dir->lock_ = std::move(*lock);
+  KZ_RETURN_IF_ERROR(dir->lock_directories());
   if (const auto valid = check_swapped_directories(fs, dir->log_dir_, dir->snapshot_dir_); !valid)
     return data_failure({Errc::kInvalidArgument, "dataLogDir", 0}, "{}", valid.error().text());
-  dir->log_ = std::make_unique<TxnLog>(fs, dir->log_dir_, dir->options_.log);
+  dir->log_ = std::make_unique<TxnLog>(fs, dir->log_dir_, dir->options_.log, dir->snapshot_dir_);
   return dir;
+}
+
+DataDirResult<void> DataDir::lock_directories() {
+  const auto take = [this](const std::string& directory, const char* key, const char* what,
+                           const std::string& contents) -> DataDirResult<std::unique_ptr<FileLock>> {
+    auto lock = fs_.lock(directory + kLockFile);
+    if (lock) return std::move(*lock);
+    if (lock.error().code == Errc::kLocked)
+      return directory_failure(
+          lock.error(),
+          fmt::format("Data directory {} is in use by another server; stop it, or use another {}", directory, key));
+    return directory_failure(
+        lock.error(), fmt::format("Cannot write to {} directory {}: {}", what, contents, error_text(lock.error())));
+  };
+  KZ_TRY(lock_, take(options_.data_dir, "dataDir", "snap", snapshot_dir_));
+  if (log_dir_ == snapshot_dir_) return {};
+  // The server need not be allowed to write to dataLogDir itself.
+  KZ_TRY(log_lock_, take(log_dir_, "dataLogDir", "data", log_dir_));
+  return {};
 }
 
 DataDirResult<void> DataDir::make_directory(const std::string& path, const char* what) {
@@ -149,14 +168,14 @@ DataDirResult<DataDir::Recovery> DataDir::recover(kz::zk::Database& database) {
   }
 
   recovery.last_zxid = database.last_zxid();
-  if (initialize) recovery.missing_after.reset();
   if (found && options_.log.force_sync) {
     Status done = fs_.sync_directory(snapshot_dir_);  // a killed process may have just renamed the snapshot
     if (done && recovery.txns == 0) done = make_truncation_durable(fs_, log_dir_);
     if (!done)
       return data_failure(done.error(), "Cannot sync {} and {}: {}", snapshot_dir_, log_dir_, error_text(done.error()));
   }
-  if (found) return recovery;
+  KZ_RETURN_IF_ERROR(check_log_markers(recovery, initialize));
+  if (found || recovery.loss) return recovery;
 
   if (recovery.txns == 0 && !initialize && !options_.create_database) {
     logger_.warn("Unexpected empty data tree, setting zxid to -1");
@@ -172,8 +191,42 @@ DataDirResult<DataDir::Recovery> DataDir::recover(kz::zk::Database& database) {
   return recovery;
 }
 
+Failure DataDir::loss_of(std::string what) const {
+  return {.message = std::move(what),
+          .remedy = fmt::format("mount the disk or put the files back. To accept the loss of those transactions, run "
+                                "`touch {}` and start the server again",
+                                shell_quote_for_display(absolute_path(options_.data_dir + kInitializeFile)))};
+}
+
+// Call after replay(), which has removed the logs without a header, and has made the last one durable.
+DataDirResult<void> DataDir::check_log_markers(Recovery& recovery, bool accept_loss) {
+  const auto missing = find_missing_log(fs_, snapshot_dir_, log_dir_, std::max<Zxid>(recovery.snapshot_zxid, 0));
+  if (!missing)
+    return data_failure(missing.error(), "Cannot list {} and {}: {}", snapshot_dir_, log_dir_,
+                        error_text(missing.error()));
+  if (*missing) recovery.loss = loss_of(fmt::format("Transaction log {}/{} is missing", log_dir_, log_name(**missing)));
+  if (recovery.loss && !accept_loss) return {};
+  if (recovery.loss) logger_.warn("{}; accepting the loss, because of the initialize file", recovery.loss->message);
+  recovery.loss.reset();
+
+  const auto update = [&]() -> Status {
+    KZ_RETURN_IF_ERROR(unmark_absent_logs(fs_, snapshot_dir_, log_dir_));
+    if (!options_.log.force_sync) return {};  // a power failure could keep a marker and lose its log
+    // Apache's server may have written the logs.
+    KZ_TRY(auto logs, list_by_zxid(fs_, log_dir_, kLogPrefix));
+    for (const NamedFile& file : logs_from(std::move(logs), recovery.snapshot_zxid + 1)) {
+      // A later log has no transaction, and will be replaced.
+      if (file.zxid <= recovery.last_zxid) KZ_RETURN_IF_ERROR(mark_log(fs_, snapshot_dir_, file.zxid));
+    }
+    return {};
+  };
+  if (const Status updated = update(); !updated)
+    logger_.warn("Cannot update the log markers in {}: {}", snapshot_dir_, error_text(updated.error()));
+  return {};
+}
+
 DataDirResult<bool> DataDir::take_initialize_file() {
-  const std::string path = options_.data_dir + "/initialize";
+  const std::string path = options_.data_dir + kInitializeFile;
   if (!fs_.exists(path)) return false;
   KZ_RETURN_IF_ERROR(remove_file(path));
   logger_.info("Initialize file found, an empty database will not block voting participation");
@@ -261,14 +314,11 @@ DataDirResult<void> DataDir::replay(kz::zk::Database& database, Recovery& recove
     if (!*next) break;
 
     const auto& txn = **next;
-    const bool same_epoch = (txn.zxid >> 32) == (last >> 32);
     if (txn.zxid <= last) {
       logger_.error("0x{}(highestZxid) >= 0x{}(next log) in {}", hex(last), hex(txn.zxid), reader->path());
-    } else if (last > 0 && same_epoch && txn.zxid != last + 1) {
-      logger_.error("Transactions 0x{} to 0x{} are missing before byte {} of {}", hex(last + 1), hex(txn.zxid - 1),
-                    txn.position, reader->path());
-      // Tests may set the first zxid of an epoch.
-      if (!begins_epoch(last) && !recovery.missing_after) recovery.missing_after = last;
+    } else if (!recovery.loss && !continues_history(last, txn.zxid, options_.initial_counter)) {
+      recovery.loss = loss_of(fmt::format("The transactions between 0x{} and 0x{} are missing before byte {} of {}",
+                                          hex(last), hex(txn.zxid), txn.position, reader->path()));
     }
 
     last = std::max(last, txn.zxid);

@@ -1,7 +1,7 @@
 // DataDir validates, locks and recovers <dataDir>/version-2 and <dataLogDir>/version-2.
 // Recovery loads the newest valid snapshot and replays all later transactions. It repairs the results of an interrupted
 // write (a log without a complete header, a torn last entry) with a warning. Corruption fails the recovery with a
-// message that names the file.
+// message that names the file. Missing transactions are reported in Recovery::loss.
 // Source: FileTxnSnapLog, FileSnap.deserialize, FileTxnLog @ 3.8.0.
 #pragma once
 #include <expected>
@@ -19,7 +19,7 @@
 
 namespace kz::storage::zk {
 
-inline constexpr const char* kLockFile = "/.kz-lock";  // appended to dataDir
+inline constexpr const char* kLockFile = "/.kz-lock";  // in dataDir, and in version-2 of a separate dataLogDir
 
 struct DataDirOptions {
   std::string data_dir;               // without version-2
@@ -27,6 +27,7 @@ struct DataDirOptions {
   bool create_directories = true;     // datadir.autocreate
   bool create_database = true;        // db.autocreate
   bool trust_empty_snapshot = false;  // snapshot.trust.empty
+  Zxid initial_counter = 0;           // testingonly.initialZxid: an epoch's first transaction may follow it
   Compression compression = Compression::kNone;
   TxnLogOptions log;
 };
@@ -53,8 +54,9 @@ class DataDir {
     int64_t txns = 0;
     int64_t txn_bytes = 0;                 // counts toward the next snapshot
     int64_t snapshot_ms = 0, txns_ms = 0;  // load times
-    // The log has a gap after this zxid. Not set if <dataDir>/initialize exists, which accepts the loss.
-    std::optional<Zxid> missing_after;
+    // Set if a log is missing, or the zxids have a gap. The database must then not be served. Not set if
+    // <dataDir>/initialize exists, which accepts the loss.
+    std::optional<Failure> loss;
   };
   // Recovers into an empty database. Repairs the end of the log, removes unfinished snapshots, and writes snapshot.0 on
   // a new server.
@@ -69,8 +71,11 @@ class DataDir {
  private:
   DataDir(FileSystem& fs, DataDirOptions options);
   DataDirResult<void> make_directory(const std::string& path, const char* what);
+  DataDirResult<void> lock_directories();
   DataDirResult<bool> read_newest_snapshot(kz::zk::Database& database, Recovery& recovery);
   DataDirResult<void> replay(kz::zk::Database& database, Recovery& recovery);
+  DataDirResult<void> check_log_markers(Recovery& recovery, bool accept_loss);
+  Failure loss_of(std::string what) const;
   DataDirResult<void> repair_tail(const std::string& file, int64_t position, Keep keep);
   DataDirResult<void> remove_file(const std::string& file);
   DataDirResult<bool> take_initialize_file();
@@ -80,7 +85,7 @@ class DataDir {
   std::string log_dir_;
   std::string snapshot_dir_;
   std::set<Zxid> unreadable_;  // skipped snapshots; the log must contain their last transactions
-  std::unique_ptr<FileLock> lock_;
+  std::unique_ptr<FileLock> lock_, log_lock_;
   std::unique_ptr<TxnLog> log_;
   log::Logger logger_{"FileTxnSnapLog"};
 };

@@ -1,6 +1,7 @@
 #include "storage/zk/purge.h"
 
 #include "storage/zk/file_names.h"
+#include "storage/zk/log_markers.h"
 #include "storage/zk/snapshot.h"
 #include "storage/zk/txn_log.h"
 
@@ -47,6 +48,13 @@ Result<int> purge(FileSystem& fs, const std::string& log_dir, const std::string&
     const Status gone = fs.remove(path);
     report(path, info, gone);
     if (gone) ++removed;
+  }
+
+  // The markers of the purged logs precede a log that stays, so recovery ignores any that remain.
+  KZ_TRY(const auto markers, list_by_zxid(fs, snapshot_dir, kLogMarkerPrefix));
+  for (const auto& marker : markers) {
+    if (!needed.empty() && marker.zxid < needed.front().zxid && needed.front().zxid <= oldest)
+      (void)fs.remove(snapshot_dir + "/" + marker.name);
   }
   return removed;
 }

@@ -4,10 +4,12 @@
 #include <vector>
 
 #include "core/base/check.h"
+#include "core/base/error_text.h"
 #include "core/base/log.h"
 #include "core/bytes/checksum.h"
 #include "core/zk/protocol/txn.h"
 #include "storage/zk/file_names.h"
+#include "storage/zk/log_markers.h"
 #include "storage/zk/txn_log_reader.h"
 
 namespace kz::storage::zk {
@@ -116,6 +118,7 @@ Status TxnLog::open_file(Zxid first) {
   if (fs_.exists(path)) KZ_RETURN_IF_ERROR(remove_if_unused(fs_, path));
   KZ_TRY(file_, fs_.open(path, OpenMode::kCreateNew));
   new_name_ = true;
+  if (!marker_dir_.empty()) unmarked_ = first;
   buffer_.i32(kz::zk::kTxnLogMagic);
   buffer_.i32(2);
   buffer_.i64(0);
@@ -129,9 +132,23 @@ Status TxnLog::sync_file() {
   if (options_.force_sync) {
     KZ_RETURN_IF_ERROR(file_->sync());
     if (new_name_) KZ_RETURN_IF_ERROR(fs_.sync_directory(dir_));
+    if (unmarked_) mark_file();
   }
   new_name_ = dirty_ = false;
   return {};
+}
+
+// The transactions are durable without the marker, so a failure of the snapshots' disk does not stop the log. The next
+// sync tries again.
+void TxnLog::mark_file() {
+  const Status marked = mark_log(fs_, marker_dir_, *unmarked_);
+  if (marked) {
+    unmarked_.reset();
+  } else if (new_name_) {
+    log::Logger("FileTxnLog")
+        .warn("Cannot write the marker of {} in {}, will retry: {}", log_name(*unmarked_), marker_dir_,
+              error_text(marked.error()));
+  }
 }
 
 Status TxnLog::sync() {

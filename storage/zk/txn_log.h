@@ -31,7 +31,9 @@ struct LogRecord {
 // exception is kTooManyOpenFiles: nothing is lost, and the call may be retried.
 class TxnLog {
  public:
-  TxnLog(FileSystem& fs, std::string dir, TxnLogOptions options) : fs_(fs), dir_(std::move(dir)), options_(options) {}
+  // Unless `marker_dir` is empty, each file gets a marker there when it is first synced (log_markers.h).
+  TxnLog(FileSystem& fs, std::string dir, TxnLogOptions options, std::string marker_dir = {})
+      : fs_(fs), dir_(std::move(dir)), marker_dir_(std::move(marker_dir)), options_(options) {}
 
   // Writes a batch with ascending zxids. It is durable after sync(). Fails with kExists instead of replacing a log.
   Status append(std::span<const LogRecord> batch);
@@ -49,15 +51,18 @@ class TxnLog {
   Status open_file(Zxid first);
   Status append_to_file(Zxid first);
   Status sync_file();
+  void mark_file();
 
   FileSystem& fs_;
   std::string dir_;
+  std::string marker_dir_;
   TxnLogOptions options_;
   std::unique_ptr<File> file_;
   int64_t position_ = 0;
   int64_t size_ = 0;  // with preallocation
   bool dirty_ = false;
-  bool new_name_ = false;  // the file is new, so its directory must be synced too
+  bool new_name_ = false;         // the file is new, so its directory must be synced too
+  std::optional<Zxid> unmarked_;  // the first zxid of the file, until it has its marker
   bool roll_ = false;
   bool failed_ = false;
   Buffer buffer_;

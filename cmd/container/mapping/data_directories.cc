@@ -155,10 +155,10 @@ void choose_zookeeper_directories(Mapper& mapper, Settings& config, bool binding
     const auto same = std::ranges::find(layouts, given_data, &ZooKeeperLayout::data);
     if (same != layouts.end() && given_log.empty()) chosen.log = same->log;
     // The official image keeps the log in /datalog whatever ZOO_DATA_DIR is. The data is from that image if the only
-    // log is there, or if a directory that no other image uses has snapshots alone.
+    // log is there, or if a directory has snapshots alone although no other image keeps its log elsewhere.
     const auto has_log = [&](const std::string& directory) { return has_zookeeper_file(host, directory, "log."); };
     const bool from_official_image = (has_log("/datalog") && !has_log(chosen.data) && !has_log(chosen.log)) ||
-                                     (same == layouts.end() && lacks_transaction_log(host, given_data));
+                                     (chosen.log == chosen.data && lacks_transaction_log(host, given_data));
     if (binding && given_log.empty() && from_official_image) chosen.log = "/datalog";
     std::erase_if(layouts, [&](const ZooKeeperLayout& layout) { return binding || layout.data == given_data; });
     layouts.insert(layouts.begin(), chosen);

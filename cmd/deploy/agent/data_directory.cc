@@ -33,6 +33,7 @@
 #include "storage/kafka/set_aside.h"
 #include "storage/zk/epoch_files.h"
 #include "storage/zk/file_names.h"
+#include "storage/zk/log_markers.h"
 #include "storage/zk/txn_log.h"
 
 namespace kz::deploy {
@@ -58,8 +59,9 @@ bool is_data_file(Role role, std::string_view name) {
   if (role == Role::kZooKeeper) {
     if (name.starts_with(storage::zk::kSavedTailPrefix)) name.remove_prefix(storage::zk::kSavedTailPrefix.size());
     return storage::zk::zxid_of_name(name, storage::zk::kLogPrefix) ||
-           storage::zk::zxid_of_name(name, storage::zk::kSnapshotPrefix) || name == storage::zk::kCurrentEpoch ||
-           name == storage::zk::kAcceptedEpoch;
+           storage::zk::zxid_of_name(name, storage::zk::kSnapshotPrefix) ||
+           storage::zk::zxid_of_name(name, storage::zk::kLogMarkerPrefix) || name == ".kz-lock" ||
+           name == storage::zk::kCurrentEpoch || name == storage::zk::kAcceptedEpoch;
   }
   const std::optional<Offset> offset = storage::offset_of_file(name);
   return (offset && name.starts_with(storage::segment_file_name(*offset, "."))) ||

@@ -120,7 +120,7 @@ Fallible<SnapshotSummary> recover_copy(const std::string& copy, const Account& a
   if (!directory) return failure("cannot read a copy of ZooKeeper's data: " + directory.error().message);
   const auto recovered = (*directory)->recover(database);
   if (!recovered) return failure("cannot read a copy of ZooKeeper's data: " + recovered.error().message);
-  if (recovered->missing_after) return failure("ZooKeeper's transaction log has a gap", "see `kz deploy logs`");
+  if (recovered->loss) return failure("ZooKeeper's transaction log has a gap", "see `kz deploy logs`");
   snapshot = snapshot_content(database);
   if (std::ssize(snapshot) > kSnapshotBytesMax)
     return failure("ZooKeeper's data exceeds 2 GiB", "archive its directory");

@@ -6,6 +6,7 @@
 #include "core/base/error_text.h"
 #include "storage/zk/epoch_files.h"
 #include "storage/zk/file_names.h"
+#include "storage/zk/log_markers.h"
 #include "storage/zk/log_search.h"
 #include "storage/zk/txn_log_reader.h"
 
@@ -13,6 +14,9 @@ namespace kz::server {
 
 std::expected<zab::QuorumPeer::Durable, StartFailure> QuorumStorage::recover() {
   KZ_TRY(const auto recovery, db_.recover());
+  // No leader can be elected without a server that is a quorum by itself.
+  if (recovery.loss && context_.config.quorum.is_quorum({context_.options.server_id}))
+    return std::unexpected(*recovery.loss);
   if (const Status filled = fill_committed_log(recovery); !filled) {
     return failure(fmt::format("the logs in {} cannot be read", db_.data_dir().log_dir()), filled.error());
   }
@@ -48,12 +52,11 @@ std::expected<zab::QuorumPeer::Durable, StartFailure> QuorumStorage::recover() {
                        accepted, current);
 
   Zxid last_zxid = recovery.last_zxid;
-  if (recovery.missing_after) {
-    // With a gap in its log, this server could win an election and make the ensemble lose data (ZOOKEEPER-4882).
+  if (recovery.loss) {
+    // This server could win an election and make the ensemble lose data (ZOOKEEPER-4882).
     context_.logger.error(
-        "The log lacks transactions after 0x{:x}: this server will not vote until a leader sends it a snapshot. "
-        "If no other server has them either, create the file {}/initialize and restart to accept the data loss",
-        static_cast<uint64_t>(*recovery.missing_after), context_.config.data_dir);
+        "{}: this server will not vote until a leader sends it a snapshot. If the other servers cannot elect one, {}",
+        recovery.loss->message, recovery.loss->remedy);
     last_zxid = -1;
   }
 
@@ -222,6 +225,11 @@ QuorumStorage::Truncation QuorumStorage::truncate(Zxid zxid) {
     return out;
   }
 
+  if (recovery->loss) {
+    out.failure = recovery->loss->message + "; start the server again, so that it gets a snapshot from the leader";
+    return out;
+  }
+
   out.database = std::move(database);
   out.base = recovery->snapshot_zxid;
   return out;
@@ -229,6 +237,8 @@ QuorumStorage::Truncation QuorumStorage::truncate(Zxid zxid) {
 
 Status QuorumStorage::remove_after(Zxid zxid) {
   KZ_RETURN_IF_ERROR(db_.data_dir().log().close());
+  KZ_RETURN_IF_ERROR(
+      storage::zk::unmark_logs_after(context_.fs, db_.data_dir().snapshot_dir(), db_.data_dir().log_dir(), zxid));
   const auto truncated = storage::zk::truncate_logs(context_.fs, db_.data_dir().log_dir(), zxid);
   if (!truncated && truncated.error().code != Errc::kNotFound) return truncated;
   return storage::zk::set_aside_snapshots(context_.fs, db_.data_dir().snapshot_dir(), zxid);
@@ -261,7 +271,9 @@ void QuorumStorage::save_snapshot() {
       [this]() -> Status {
         // Logged transactions after the snapshot's zxid have diverged from the leader.
         KZ_RETURN_IF_ERROR(remove_after(db_.state().last_zxid()));
-        return write_snapshot();
+        KZ_RETURN_IF_ERROR(write_snapshot());
+        // The snapshot replaces any log that was missing.
+        return storage::zk::unmark_absent_logs(context_.fs, db_.data_dir().snapshot_dir(), db_.data_dir().log_dir());
       },
       [this](const Status& status) {
         if (!status) return snapshot_failed(status.error());

@@ -273,6 +273,7 @@ void QuorumZooKeeperServer::execute(zab::StateChanged& e) {
   }
   if (e.leader >= 0 && e.leader != context_.options.server_id) end_restore(false);
   if (e.state != election::ServerState::kLooking || !context_.config.read_only_mode_enabled) return;
+  if (driver_.peer().durable().last_zxid < 0) return;  // the database lacks transactions
   const Duration grace = std::max(kReadOnlyGraceMin, Duration(ms(context_.config.tick_time_ms)));
   read_only_timer_ = context_.reactor.after(grace, [this] {
     if (!context_.running()) return;
@@ -436,11 +437,7 @@ void QuorumZooKeeperServer::execute(zab::CommitConfig& e) {
 // snapshot. See QuorumPeer::on_database_replaced.
 
 BackupCommands::Server QuorumZooKeeperServer::backup_server() {
-  // A read-only server may have a gap in its log, which a new snapshot would hide.
-  const auto served = [this] {
-    return clients_.pipeline() && context_.running() && driver_.peer().durable().last_zxid >= 0 ? &db_.state()
-                                                                                                : nullptr;
-  };
+  const auto served = [this] { return clients_.pipeline() && context_.running() ? &db_.state() : nullptr; };
   return {db_.data_dir(), db_.snapshots(), served, [this] { return check_restorable(); },
           [this](StagedRestore& staged, RestoreDone done) { install(staged, std::move(done)); }};
 }

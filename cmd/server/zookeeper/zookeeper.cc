@@ -24,6 +24,7 @@ class StandaloneServer final : public ZooKeeperServer::Impl {
     KZ_RETURN_IF_ERROR(db_.lock());
     KZ_RETURN_IF_ERROR(clients_.open(backup_server()));
     KZ_TRY(const auto recovery, db_.recover());
+    if (recovery.loss) return std::unexpected(*recovery.loss);
     context_.logger.info("Snapshot loaded, {} transactions replayed, last zxid 0x{:x}, {} znodes", recovery.txns,
                          recovery.last_zxid, db_.state().tree.node_count());
     if (context_.options.expire_old_sessions) {

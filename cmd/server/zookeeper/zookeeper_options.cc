@@ -9,6 +9,7 @@ storage::zk::DataDirOptions data_dir_options(const zk::ZooConfig& config) {
   options.create_directories = config.datadir_autocreate;
   options.create_database = config.db_autocreate;
   options.trust_empty_snapshot = config.snapshot_trust_empty;
+  options.initial_counter = config.initial_zxid.value_or(0) & UINT32_MAX;
   options.compression = storage::zk::compression_of(config.snapshot_compression);
   options.log.preallocate_bytes = config.pre_alloc_size_kb * 1024;
   options.log.size_limit_bytes = config.txn_log_size_limit_kb > 0 ? config.txn_log_size_limit_kb * 1024 : 0;

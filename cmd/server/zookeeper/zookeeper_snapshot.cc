@@ -61,7 +61,7 @@ void Snapshots::reset_counters() {
 void Snapshots::recovered(const storage::zk::DataDir::Recovery& recovery, zk::Database& database) {
   logged(recovery.txns, recovery.txn_bytes);
   // A new snapshot would hide a gap in the log from the next recovery.
-  if (recovery.txns == 0 || recovery.missing_after) return;
+  if (recovery.txns == 0 || recovery.loss) return;
   if (snapshot_bytes(database.tree) > kSmallBytes) return begin(database);
   const auto written = storage::zk::write_snapshot(data_dir_.fs(), data_dir_.snapshot_dir(), database.tree,
                                                    database.sessions, data_dir_.options().compression);

@@ -87,9 +87,9 @@ def test_inexact_truncation_falls_back_to_a_snapshot(three):
     c.stop()
     c.close()
     # Delete the old leader's log. Only the name of a snapshot still records its last zxid.
-    for f in logs.glob("log.*"):
-        f.unlink()
     snapshots = three[leader].data / "version-2"
+    for f in *logs.glob("log.*"), *snapshots.glob("hasLog.*"):
+        f.unlink()
     shutil.copy(snapshots / "snapshot.0", snapshots / f"snapshot.{last:x}")
     for sid in others:
         three[sid].kill()  # the proposals are still unread in the socket

@@ -135,6 +135,7 @@ def test_torn_write_loses_only_the_last_transaction(kz, tmp_path):
         for path in server.logs():
             if path != log:
                 path.unlink()
+                path.with_stem("hasLog").unlink()
         server.start()
         assert sorted(n for n in contents(server.address) if n.startswith("/n")) == [f"/n{i:02}" for i in range(19)]
         assert "ends in an interrupted write: truncating at byte" in server.process.output()

@@ -12,6 +12,7 @@ static void check_kept(SimDisk& disk, test::ZkWorkload& work, Zxid acknowledged)
   auto opened = open(disk);
   if (!opened) FAIL(opened.error().message);
   CHECK((*opened)->recovery.last_zxid >= acknowledged);
+  CHECK_FALSE((*opened)->recovery.loss.has_value());
   work.forget_after((*opened)->recovery.last_zxid);
   check_equal(**opened, work);
 }
@@ -34,6 +35,7 @@ TEST_CASE("data dir: power loss at every operation loses nothing that was acknow
         if (opened) {
           const Zxid last = (*opened)->recovery.last_zxid;
           REQUIRE(last >= acknowledged);
+          REQUIRE_FALSE((*opened)->recovery.loss.has_value());
           REQUIRE(last <= std::ssize(work.history()));
           work.forget_after(last);
           check_equal(**opened, work);
