@@ -20,7 +20,10 @@ constexpr int64_t kSmallBytes = 4 << 20;  // takes a few milliseconds to write
 
 // A snapshot in progress. Only the disk thread uses `file`.
 struct Snapshots::Running {
-  explicit Running(zk::Database& database) : writer(database.tree, database.sessions), zxid(writer.zxid()) {}
+  explicit Running(zk::Database& database)
+      : writer(database.tree, database.sessions, zk::SnapshotWriter::Form::kFile,
+               zk::SnapshotWriter::Changes::kExcluded),
+        zxid(writer.zxid()) {}
   zk::SnapshotWriter writer;
   Zxid zxid;
   std::string path;
@@ -30,7 +33,6 @@ struct Snapshots::Running {
   bool slice_scheduled = false;
   bool begun = false;  // the first piece has been submitted
   bool complete = false;
-  bool in_one_step = false;
   Status status;  // the first failure
   Done done;
   std::shared_ptr<std::unique_ptr<storage::zk::SnapshotFile>> file =
@@ -95,7 +97,6 @@ void Snapshots::take(zk::Database& database, Done done) {
   cancel();
   start(database);
   running_->done = std::move(done);
-  running_->in_one_step = snapshot_bytes(database.tree) <= kSmallBytes;
   run_time_slice();
 }
 
@@ -118,7 +119,7 @@ void Snapshots::run_time_slice() {
   if (!r.status || r.complete) return;
 
   const int64_t until = steady_ns() + kTimeSlice.count();
-  while (!r.complete && (r.in_one_step || (r.piece.size() < kPieceBytes && steady_ns() < until)))
+  while (!r.complete && r.piece.size() < kPieceBytes && steady_ns() < until)
     r.complete = !r.writer.step(r.piece, kSnapshotStepBytes);
 
   if (r.complete || r.piece.size() >= kPieceBytes) {

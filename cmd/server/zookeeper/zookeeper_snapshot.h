@@ -1,6 +1,6 @@
 // Snapshots takes the snapshots of a running server and purges old files. A snapshot is due after a randomized number
 // of transactions or bytes, so that the servers of an ensemble do not all take one at once. The reactor serializes the
-// tree in short time slices, and a disk thread compresses and writes it.
+// tree in short time slices, and a disk thread compresses and writes it. Each snapshot is the state at one zxid.
 // Source: SyncRequestProcessor.shouldSnapshot, DatadirCleanupManager @ 3.8.0.
 // Owned by the server; all calls on its reactor.
 #pragma once
@@ -35,8 +35,7 @@ class Snapshots {
   bool due() const;
   // Resets the counters and starts a snapshot, unless the previous one is still being written.
   void begin(zk::Database& database);
-  // Takes a snapshot for a backup, in place of any that is in progress. A small tree is serialized in one step, so that
-  // its snapshot is not fuzzy. `done` gets the path of the durable file.
+  // Takes a snapshot for a backup, in place of any that is in progress. `done` gets the path of the durable file.
   using Done = std::function<void(const Result<std::string>& path)>;
   void take(zk::Database& database, Done done);
   // Abandons an unfinished snapshot. Call it before the database is replaced.

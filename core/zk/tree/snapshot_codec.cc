@@ -1,5 +1,7 @@
 #include "core/zk/tree/snapshot_codec.h"
 
+#include <utility>
+
 #include "core/bytes/checksum.h"
 
 namespace kz::zk {
@@ -13,8 +15,18 @@ int64_t snapshot_bytes(const DataTree& tree) {
   return tree.data_bytes() + static_cast<int64_t>(tree.node_count()) * kNodeBytes;
 }
 
-SnapshotWriter::SnapshotWriter(DataTree& tree, SessionTimeouts sessions, Form form)
-    : tree_(tree), sessions_(std::move(sessions)), form_(form), zxid_(tree.last_zxid()), cursor_(tree) {}
+SnapshotWriter::SnapshotWriter(DataTree& tree, SessionTimeouts sessions, Form form, Changes changes)
+    : tree_(tree),
+      sessions_(std::move(sessions)),
+      form_(form),
+      zxid_(tree.last_zxid()),
+      cursor_(tree, changes == Changes::kExcluded ? [this](const Node& changing) { node(early_, changing); }
+                                                  : DataTree::Cursor::Visit()) {
+  if (changes == Changes::kIncluded) return;
+  frozen_ = current_version();
+  head(early_);  // the ACL table changes too
+  stage_ = Stage::kNodes;
+}
 
 void SnapshotWriter::head(Buffer& out) {
   jute::Encoder e(out);
@@ -48,16 +60,17 @@ void SnapshotWriter::seal(Buffer& out, size_t& summed) {
 }
 
 void SnapshotWriter::tail(Buffer& out, size_t summed) {
+  const Version version = frozen_.value_or(current_version());
   seal(out, summed);
   if (tree_.options().digest_enabled) {
     // A zxid of 0 means no digest. Apache writes the same right after loading a snapshot from the leader.
-    out.i64(tree_.exact() ? tree_.last_zxid() : 0);
+    out.i64(version.exact ? version.zxid : 0);
     out.i32(2);
-    out.i64(tree_.exact() ? static_cast<int64_t>(tree_.digest()) : 0);
+    out.i64(version.exact ? static_cast<int64_t>(version.digest) : 0);
     seal(out, summed);
   }
   if (tree_.options().serialize_last_zxid) {
-    out.i64(tree_.last_zxid());
+    out.i64(version.zxid);
     seal(out, summed);
   }
 }
@@ -65,6 +78,7 @@ void SnapshotWriter::tail(Buffer& out, size_t summed) {
 bool SnapshotWriter::step(Buffer& out, size_t bytes) {
   size_t summed = out.size();
   const size_t until = out.size() + bytes;
+  if (early_.size() > 0) out.raw(std::exchange(early_, {}).bytes());
   if (stage_ == Stage::kHead) {
     head(out);
     stage_ = Stage::kNodes;

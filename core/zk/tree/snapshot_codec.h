@@ -19,18 +19,28 @@ namespace kz::zk {
 
 using SessionTimeouts = std::map<SessionId, int32_t>;  // session -> timeout in ms
 
-// Serializes a tree that may change between steps. The snapshot is fuzzy; replaying the log after zxid() makes it
-// exact.
+// Serializes a tree that may change between steps.
 class SnapshotWriter {
  public:
   enum class Form { kFile, kLearner };
+  enum class Changes {
+    kIncluded,  // the snapshot is fuzzy; replaying the log after zxid() makes it exact
+    kExcluded,  // it is the tree at zxid(). A node that changes is serialized first, and buffered until the next step.
+  };
   // zxid() is the tree's last zxid at construction, which also names the snapshot.
-  SnapshotWriter(DataTree& tree, SessionTimeouts sessions, Form form = Form::kFile);
+  SnapshotWriter(DataTree& tree, SessionTimeouts sessions, Form form = Form::kFile,
+                 Changes changes = Changes::kIncluded);
   Zxid zxid() const { return zxid_; }
   // Appends about `bytes` bytes, and at least one node, to `out`. Returns false when the stream is complete.
   bool step(Buffer& out, size_t bytes);
 
  private:
+  struct Version {
+    Zxid zxid;
+    bool exact;
+    uint64_t digest;
+  };
+  Version current_version() const { return {tree_.last_zxid(), tree_.exact(), tree_.digest()}; }
   void head(Buffer& out);
   void node(Buffer& out, const Node& node);
   void tail(Buffer& out, size_t summed);
@@ -40,6 +50,8 @@ class SnapshotWriter {
   SessionTimeouts sessions_;
   Form form_;
   Zxid zxid_;
+  std::optional<Version> frozen_;  // set if changes are excluded
+  Buffer early_;                   // serialized between steps
   DataTree::Cursor cursor_;
   uint32_t adler_ = 1;
   enum class Stage { kHead, kNodes, kDone } stage_ = Stage::kHead;

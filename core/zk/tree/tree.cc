@@ -210,7 +210,16 @@ Node* DataTree::add_node(Node* parent, std::string_view name, const Bytes* data)
   tail_ = node;
   if (parent) pool_.more(*parent).children.insert(pool_, ref);
   ++count_;
+  for (Cursor* c : cursors_) {
+    if (c->on_early_) c->mark_visited(*node);
+  }
   return node;
+}
+
+void DataTree::before_change(const Node& node) {
+  for (Cursor* c : cursors_) {
+    if (c->on_early_) c->visit_early(node);
+  }
 }
 
 void DataTree::unlink_and_free(Node* node) {
@@ -276,6 +285,7 @@ void DataTree::redigest_stat(Node* node, std::string_view path, const StatPersis
 }
 
 void DataTree::set_data_unversioned(Node& node, std::string_view text) {
+  before_change(node);
   const Bytes data = as_bytes(text);
   data_bytes_ += static_cast<int64_t>(data.size()) - node.data_length();
   pool_.set_data(node, &data);
@@ -322,16 +332,33 @@ bool DataTree::equals(const DataTree& other, std::string* difference) const {
   return true;
 }
 
-DataTree::Cursor::Cursor(DataTree& tree) : tree_(tree), next_(tree.head_), last_(tree.tail_) {
+DataTree::Cursor::Cursor(DataTree& tree, Visit on_early)
+    : tree_(tree), next_(tree.head_), last_(tree.tail_), on_early_(std::move(on_early)) {
   tree_.cursors_.push_back(this);
 }
 
 DataTree::Cursor::~Cursor() { std::erase(tree_.cursors_, this); }
 
 Node* DataTree::Cursor::next() {
-  Node* node = next_;
-  if (node) next_ = node == last_ ? nullptr : tree_.after(*node);
-  return node;
+  while (Node* node = next_) {
+    next_ = node == last_ ? nullptr : tree_.after(*node);
+    if (!on_early_ || mark_visited(*node)) return node;
+  }
+  return nullptr;
+}
+
+bool DataTree::Cursor::mark_visited(const Node& node) {
+  const size_t ref = tree_.pool_.ref_of(&node);
+  if (ref >= visited_.size()) visited_.resize(2 * ref);
+  if (visited_[ref]) return false;
+  visited_[ref] = true;
+  return true;
+}
+
+void DataTree::Cursor::visit_early(const Node& node) {
+  std::vector<const Node*> unvisited;
+  for (const Node* n = &node; n && mark_visited(*n); n = tree_.parent_of(*n)) unvisited.push_back(n);
+  for (; !unvisited.empty(); unvisited.pop_back()) on_early_(*unvisited.back());
 }
 
 // ---- transactions ----
@@ -369,6 +396,7 @@ TxnResult DataTree::apply_one(const TxnHeader& header, int32_t type, const TxnBo
       result.err = KeeperCode::kNoNode;
       return result;
     }
+    before_change(*node);
     const int64_t before = node->data_length();
     const Bytes data = s->data ? s->data->bytes() : Bytes{};
     pool_.set_data(*node, s->data ? &data : nullptr);
@@ -443,6 +471,7 @@ KeeperCode DataTree::create(const TxnHeader& header, std::string_view path, cons
   const std::string_view name = base_name(path);
   Node* parent = find(parent_name);
   if (!parent) return KeeperCode::kNoNode;
+  before_change(*parent);
   Node* const existing = children_of(*parent).find(name);
   // During replay the parent's cversion and pzxid may already include this create, so they only move forward. If the
   // node exists, Apache updates them only for a plain create.
@@ -489,6 +518,7 @@ KeeperCode DataTree::remove(std::string_view path, Zxid zxid, TreeEvents* events
   const std::string_view parent_name = parent_path(path);
   Node* parent = find(parent_name);
   if (!parent) return KeeperCode::kNoNode;
+  before_change(*parent);
   // Update pzxid even if the child is missing: a fuzzy snapshot may contain the parent's state from before the
   // deletion.
   if (NodeExtra& parent_extra = pool_.more(*parent); zxid > parent_extra.pzxid) {
@@ -499,6 +529,7 @@ KeeperCode DataTree::remove(std::string_view path, Zxid zxid, TreeEvents* events
   const std::string_view name = base_name(path);
   Node* node = children_of(*parent).find(name);
   if (!node) return KeeperCode::kNoNode;
+  before_change(*node);
   // A fuzzy snapshot may contain children that were added after this node was deleted and created again. Remove them;
   // replaying their own transactions restores them.
   while (!children_of(*node).empty()) {
@@ -519,7 +550,10 @@ KeeperCode DataTree::remove(std::string_view path, Zxid zxid, TreeEvents* events
   return KeeperCode::kOk;
 }
 
-void DataTree::set_acl(Node& node, const AclList& acl) { acls_.remove_use(std::exchange(node.acl, acls_.add(acl))); }
+void DataTree::set_acl(Node& node, const AclList& acl) {
+  before_change(node);
+  acls_.remove_use(std::exchange(node.acl, acls_.add(acl)));
+}
 
 void DataTree::kill_session(const TxnHeader& header, const TxnBody& body, TreeEvents* events) {
   if (const auto* close = std::get_if<CloseSessionTxn>(&body)) {

@@ -5,6 +5,7 @@
 #pragma once
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <boost/unordered/unordered_flat_set.hpp>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -130,7 +131,10 @@ class DataTree {
   // Iterates over the nodes that exist at construction, parents first. The tree may change between calls.
   class Cursor {
    public:
-    explicit Cursor(DataTree& tree);
+    // With `on_early`, each node is visited exactly once, in its state at construction: a node that is about to change
+    // or to be deleted is passed to `on_early`, after its ancestors, and next() then skips it.
+    using Visit = std::function<void(const Node&)>;
+    explicit Cursor(DataTree& tree, Visit on_early = {});
     ~Cursor();
     Cursor(const Cursor&) = delete;
     Cursor& operator=(const Cursor&) = delete;
@@ -138,9 +142,14 @@ class DataTree {
 
    private:
     friend class DataTree;
+    bool mark_visited(const Node& node);  // returns false if it was marked already
+    void visit_early(const Node& node);
+
     DataTree& tree_;
     Node* next_;
     Node* last_;  // the last one to visit
+    Visit on_early_;
+    std::vector<bool> visited_;  // by NodeRef; includes the nodes that were created later. Only with on_early_.
   };
 
   // For tests: recompute the digest from scratch, and compare all persisted state.
@@ -158,6 +167,7 @@ class DataTree {
   KeeperCode remove(std::string_view path, Zxid zxid, TreeEvents* events);
   void kill_session(const TxnHeader& header, const TxnBody& body, TreeEvents* events);
   Node* add_node(Node* parent, std::string_view name, const Bytes* data);
+  void before_change(const Node& node);  // call before changing what a snapshot stores of a node
   void unlink_and_free(Node* node);
   void set_acl(Node& node, const AclList& acl);
   void track_owner(Node* node, bool add);

@@ -176,6 +176,37 @@ TEST_CASE("a fuzzy snapshot plus the log reproduces the tree for any interleavin
   }
 }
 
+TEST_CASE("a snapshot that excludes changes is the tree at its zxid for any interleaving") {
+  for (uint64_t seed = 1; seed <= 200; ++seed) {
+    CAPTURE(seed);
+    Rng rng(seed * 971);
+    RandomTxns random(seed);
+    Database live(kOptions), frozen(kOptions);
+    for (uint64_t i = rng.below(200); i > 0; --i) {
+      const Txn txn = random.next(live.tree);
+      live.apply(txn);
+      frozen.apply(txn);
+    }
+    SnapshotWriter writer(live.tree, live.sessions, SnapshotWriter::Form::kFile, SnapshotWriter::Changes::kExcluded);
+    Buffer out;
+    do {
+      for (uint64_t i = rng.below(30); i > 0; --i) live.apply(random.next(live.tree));
+      live.tree.set_config("server.1=a:1:2", 7, 8);
+    } while (writer.step(out, 1 + rng.below(300)));
+
+    Database read(kOptions);
+    SnapshotReader reader(read.tree, read.sessions);
+    REQUIRE(reader.feed(out.bytes()).has_value());
+    REQUIRE(reader.finish().has_value());
+    std::string why;
+    CHECK_MESSAGE(frozen.tree.equals(read.tree, &why), why);
+    CHECK(read.sessions == frozen.sessions);
+    CHECK(reader.last_zxid() == frozen.last_zxid());
+    CHECK(reader.digest().value().zxid == frozen.last_zxid());
+    CHECK(static_cast<uint64_t>(reader.digest().value().digest) == frozen.tree.digest());
+  }
+}
+
 TEST_CASE("a fuzzy snapshot that a learner saved raises no digest mismatch, and a wrong tree does") {
   int healed = 0;
   for (uint64_t seed = 1; seed <= 60; ++seed) {
