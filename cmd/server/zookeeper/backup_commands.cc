@@ -33,6 +33,10 @@ std::string upload_limit_text(std::string_view what, int64_t limit) {
 
 }  // namespace
 
+zk::HttpCredentials credentials_of(const net::HttpMessage& request) {
+  return {request.header("authorization"), request.peer_subject};
+}
+
 struct BackupCommands::Call {
   zk::AdminAction action = zk::AdminAction::kNone;
   std::shared_ptr<net::HttpExchange> exchange;
@@ -76,16 +80,18 @@ BackupCommands::Usage& BackupCommands::usage_of(const Call& call) {
 }
 
 std::optional<BackupCommands::Rejection> BackupCommands::admit(const Call& call) {
-  const zk::Database* database = server_.database();
-  if (!database) return Rejection{503, kNotServingText};
+  if (!server_.database()) return Rejection{503, kNotServingText};
 
   const net::HttpMessage& request = call.exchange->request;
-  const zk::HttpCredentials client{request.header("authorization"), request.peer_ip, request.header("x-forwarded-for"),
-                                   request.peer_subject};
+  const zk::HttpCredentials client = credentials_of(request);
   if (client.authorization.empty()) return Rejection{401, "Auth info is missing for the command"};
-  const zk::KeeperCode code = auth_.authorize_admin(client, database->tree.acl_of(*database->tree.find("/")));
+  const zk::KeeperCode code = auth_.authorize_admin(client);
   if (code == zk::KeeperCode::kAuthFailed) return Rejection{401, "Not authenticated"};
-  if (code != zk::KeeperCode::kOk) return Rejection{403, "Not authorized"};
+  if (code != zk::KeeperCode::kOk) {
+    return Rejection{403,
+                     "Not authorized: the command is for superusers (DigestAuthenticationProvider.superDigest or "
+                     "X509AuthenticationProvider.superUser)"};
+  }
 
   if (!(call.restores() ? config_.admin_restore_enabled : config_.admin_snapshot_enabled)) {
     return Rejection{503, fmt::format("The command is disabled (admin.{}.enabled)", call.name())};
@@ -110,9 +116,7 @@ std::optional<BackupCommands::Rejection> BackupCommands::admit(const Call& call)
 }
 
 void BackupCommands::reject(const Call& call, const Rejection& rejection) {
-  const char* hint =
-      rejection.status == 403 ? "; it needs a superuser, or ALL on / for an id other than world:anyone" : "";
-  logger_.warn("The {} command of /{} failed: {}{}", call.name(), call.exchange->request.peer_ip, rejection.why, hint);
+  logger_.warn("The {} command of /{} failed: {}", call.name(), call.exchange->request.peer_ip, rejection.why);
   call.respond(rejection.status, rejection.why);
 }
 

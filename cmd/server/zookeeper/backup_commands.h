@@ -1,4 +1,4 @@
-// BackupCommands runs the admin server's snapshot and restore commands. Both need every permission on the root node.
+// BackupCommands runs the admin server's snapshot and restore commands. Both are for superusers.
 // Files are read, parsed and written on a thread of its own, so that the server keeps serving its clients meanwhile.
 // A restore first stages the uploaded database as a temporary snapshot file. The server then publishes that file under
 // a zxid later than any in its log. That rename is the commit point: recovery finds either the old data or the new.
@@ -27,6 +27,9 @@ struct StagedRestore {
 };
 // Gets the zxid at which the server serves the restored data, or the reason why it does not.
 using RestoreDone = std::function<void(const Fallible<Zxid>&)>;
+
+// The result refers to `request`.
+zk::HttpCredentials credentials_of(const net::HttpMessage& request);
 
 class BackupCommands {
  public:

@@ -111,7 +111,7 @@ Fallible<void> Monitoring::open_admin(net::Reactor& reactor, const std::string& 
       reactor, ms(config_.admin_idle_timeout_ms),
       [this](const net::HttpRequest& request) { return admin_page(request); },
       [this](const auto& request, const auto& exchange, const auto& headers) {
-        return run_long_command(request, exchange, headers);
+        return intercept_command(request, exchange, headers);
       });
   const auto port = admin_->listen(host, config_.admin_port, std::move(tls));
   if (!port) return problem(net::listen_error_text(port.error()));
@@ -127,14 +127,22 @@ void Monitoring::close() {
   metrics_server_.reset();
 }
 
-bool Monitoring::run_long_command(const net::HttpRequest& request, const std::shared_ptr<net::HttpExchange>& exchange,
-                                  const net::HttpHeaders& headers) {
+bool Monitoring::intercept_command(const net::HttpRequest& request, const std::shared_ptr<net::HttpExchange>& exchange,
+                                   const net::HttpHeaders& headers) {
   const std::string prefix = config_.admin_command_url + "/";
   if (!request.path.starts_with(prefix)) return false;
   const zk::AdminRequest command{request.path.substr(prefix.size()), request.parameters};
   const zk::AdminPlan plan = zk::admin_plan(command);
   if (plan.action == zk::AdminAction::kSnapshot || plan.action == zk::AdminAction::kRestore) {
     backup_->run(plan.action, request, exchange, headers);
+    return true;
+  }
+
+  if (!plan.restricted_like.empty() && !zk::four_letter_enabled(plan.restricted_like, config_) &&
+      zk::Authenticator(config_).authorize_admin(credentials_of(exchange->request)) != zk::KeeperCode::kOk) {
+    net::HttpHeaders all = headers;
+    all.emplace_back("Content-Type", "application/json");
+    exchange->respond(403, all, zk::admin_forbidden_response(command));
     return true;
   }
 

@@ -50,9 +50,9 @@ class Monitoring {
 
  private:
   Fallible<void> open_admin(net::Reactor& reactor, const std::string& host);
-  // Takes over the commands that respond later: backups and listings.
-  bool run_long_command(const net::HttpRequest& request, const std::shared_ptr<net::HttpExchange>& exchange,
-                        const net::HttpHeaders& headers);
+  // Rejects a command that the client may not run. Takes over those that respond later: backups and listings.
+  bool intercept_command(const net::HttpRequest& request, const std::shared_ptr<net::HttpExchange>& exchange,
+                         const net::HttpHeaders& headers);
   void run_listing(zk::AdminRequest command, std::shared_ptr<net::HttpExchange> exchange, net::HttpHeaders headers);
   net::HttpResponse admin_page(const net::HttpRequest& request);
   net::HttpResponse metrics_page(const net::HttpRequest& request);

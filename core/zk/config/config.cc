@@ -202,7 +202,7 @@ bool grants_access(const std::string& key, const std::string& value) {
     return true;
   }
   if (key == "allowSaslFailedClients" || key == "reconfigEnabled" || key == "quorumListenOnAllIPs" ||
-      key.starts_with("kerberos.remove") || key.ends_with("ortUnification") || key.ends_with(".usexforwardedfor")) {
+      key.starts_with("kerberos.remove") || key.ends_with("ortUnification")) {
     return value == "true";
   }
   return (key == "skipACL" && value == "yes") || (key.ends_with(".clientAuth") && value != "need") ||

@@ -185,7 +185,6 @@ struct ZooConfig {
   bool admin_snapshot_enabled = true;
   bool admin_restore_enabled = true;
   int32_t admin_rate_limit_interval_ms = 300000;  // between two snapshot commands, and between two restore commands
-  bool admin_use_forwarded_for = false;           // the ip scheme trusts the X-Forwarded-For header
   std::string metrics_provider = "org.apache.zookeeper.metrics.impl.DefaultMetricsProvider";
   std::string metrics_http_host = "0.0.0.0";
   uint16_t metrics_http_port = 7000;

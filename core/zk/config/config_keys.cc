@@ -31,6 +31,7 @@ constexpr const char* kNoAuditClass = "ignored: kz cannot load Java classes, and
 constexpr const char* kOtherMetricsKey =
     "ignored: kz reads only className, httpHost, httpPort and exportJvmInfo, and serves metrics without TLS";
 constexpr const char* kFixedHttpVersion = "ignored: the admin server always uses HTTP/1.1";
+constexpr const char* kNoAddressLogin = "ignored: the admin server does not authorize a client by its address";
 constexpr const char* kNoNetty = "ignored: kz does not use Netty";
 constexpr const char* kNoJvm = "ignored: there is no JVM whose pauses could be measured";
 // Only for keys that size or select the threads, queues, caches and sampling of Apache's server.
@@ -210,7 +211,7 @@ const KeyRow kTable[] = {
     {"ssl.sslProvider", kText, kJava, {}, 0, 0, "text", "ignored: kz always uses OpenSSL"},
     {"ssl.quorum.*", kText, kHonored, {}, 0, 0, "text"},  // core/tls/settings.cc reads them
     {"ssl.*", kText, kHonored, {}, 0, 0, "text"},         // core/tls/settings.cc reads them
-    {"IPAuthenticationProvider.usexforwardedfor", kBool, kHonored, &Z::admin_use_forwarded_for},
+    {"IPAuthenticationProvider.usexforwardedfor", kBool, kJava, {}, 0, 0, "", kNoAddressLogin},
     {"X509AuthenticationProvider.superUser", kText, kHonored, &Z::x509_super_user, 0, 0, "a distinguished name"},
     {"DigestAuthenticationProvider.superDigest", kText, kHonored, &Z::super_digest, 0, 0, "super:base64"},
     {"DigestAuthenticationProvider.enabled", kBool, kHonored, &Z::digest_scheme_enabled},

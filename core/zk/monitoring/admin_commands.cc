@@ -8,6 +8,7 @@
 
 #include "core/text/host_port.h"
 #include "core/text/number.h"
+#include "core/zk/monitoring/four_letter.h"
 #include "core/zk/monitoring/jackson.h"
 #include "core/zk/monitoring/monitor.h"
 
@@ -174,7 +175,11 @@ void leader(Info info, Object& out) {
 }
 
 void monitor(Info info, Object& out) {
-  for (const auto& [key, value] : monitor_lines(info)) out[key] = value_of(value);
+  // These metrics are named after the children of the root.
+  const bool hide_namespaces = !info.root_is_public && !four_letter_enabled("mntr", *info.config);
+  for (const auto& [key, value] : monitor_lines(info)) {
+    if (!hide_namespaces || !key.ends_with("_per_namespace")) out[key] = value_of(value);
+  }
 }
 
 void observers(Info info, Object& out) {
@@ -301,6 +306,7 @@ struct Command {
   AdminAction action = AdminAction::kNone;
   InfoNeeds needs{};
   const char* word = "";
+  const char* restricted_like = "";
 };
 
 constexpr InfoNeeds kConnections{.connections = true};
@@ -310,7 +316,7 @@ constexpr InfoNeeds kQuotas{.quotas = true};
 
 const Command kCommands[] = {
     {"configuration", "conf config", true, configuration, AdminAction::kNone, {}, "conf"},
-    {"connection_stat_reset", "crst", true, nothing, AdminAction::kResetConnections},
+    {"connection_stat_reset", "crst", true, nothing, AdminAction::kResetConnections, {}, "", "crst"},
     {"connections", "cons", true, [](Info i, Object& o) { connections(i, o, false); }, AdminAction::kNone,
      kConnections},
     {"dirs",
@@ -323,7 +329,7 @@ const Command kCommands[] = {
      AdminAction::kNone,
      {},
      "dirs"},
-    {"dump", "", true, dump, AdminAction::kNone, kDump},
+    {"dump", "", true, dump, AdminAction::kNone, kDump, "", "dump"},
     {"environment", "env envi", false, environment, AdminAction::kNone, {}, "envi"},
     {"get_trace_mask", "gtmk", false, trace_mask},
     {"hash", "", true, hash},
@@ -333,14 +339,14 @@ const Command kCommands[] = {
     {"leader", "lead", true, leader},
     // Apache returns HTTP 500 for this command while there is no leader.
     {"monitor", "mntr", true, monitor, AdminAction::kNone, kQuotas, "mntr"},
-    {"observer_connection_stat_reset", "orst", true, nothing, AdminAction::kResetObservers},
+    {"observer_connection_stat_reset", "orst", true, nothing, AdminAction::kResetObservers, {}, "", "crst"},
     {"observers", "obsr", true, observers},
     {"restore", "rest", true, nothing, AdminAction::kRestore},
     {"ruok", "", true, nothing},
     {"server_stats", "srvr", true, server_stats, AdminAction::kNone, {}, "dirs"},
-    {"set_trace_mask", "stmk", false, trace_mask, AdminAction::kSetTraceMask},
+    {"set_trace_mask", "stmk", false, trace_mask, AdminAction::kSetTraceMask, {}, "", "stmk"},
     {"snapshot", "snap", true, nothing, AdminAction::kSnapshot},
-    {"stat_reset", "srst", true, nothing, AdminAction::kResetServer},
+    {"stat_reset", "srst", true, nothing, AdminAction::kResetServer, {}, "", "srst"},
     {"stats", "stat", true,
      [](Info i, Object& o) {
        server_stats(i, o);
@@ -350,8 +356,8 @@ const Command kCommands[] = {
     {"system_properties", "sysp", false, system_properties, AdminAction::kNone, {}, "envi"},
     {"voting_view", "", true, voting_view},
     {"watch_summary", "wchs", true, watch_summary},
-    {"watches", "wchc", true, watches, AdminAction::kNone, kWatches},
-    {"watches_by_path", "wchp", true, watches_by_path, AdminAction::kNone, kWatches},
+    {"watches", "wchc", true, watches, AdminAction::kNone, kWatches, "", "wchc"},
+    {"watches_by_path", "wchp", true, watches_by_path, AdminAction::kNone, kWatches, "", "wchp"},
     {"zabstate", "", false, zab_state},
 };
 
@@ -385,7 +391,7 @@ std::string finish(Object out, std::string_view command, const json::value& erro
 AdminPlan admin_plan(const AdminRequest& request) {
   const Command* command = find(request.command);
   if (!command) return {};
-  AdminPlan plan{command->action, {}, command->needs, command->word};
+  AdminPlan plan{command->action, {}, command->needs, command->word, command->restricted_like};
   if (command->action == AdminAction::kSetTraceMask) plan.trace_mask = trace_mask_of_parameter(request);
   return plan;
 }
@@ -405,6 +411,14 @@ std::string admin_response(const AdminRequest& request, const ServerInfo& info) 
     command->fill(info, out);
   }
   return finish(std::move(out), command->name, nullptr);
+}
+
+std::string admin_forbidden_response(const AdminRequest& request) {
+  const Command& command = *find(request.command);
+  return finish(
+      {}, command.name,
+      json::string(fmt::format("Not authorized: the command needs a superuser, or {} in 4lw.commands.whitelist",
+                               command.restricted_like)));
 }
 
 std::string admin_backup_response(AdminAction action, std::string_view error, std::optional<Zxid> last_zxid) {

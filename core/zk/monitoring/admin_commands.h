@@ -33,11 +33,16 @@ struct AdminPlan {
   std::optional<int64_t> trace_mask;  // for kSetTraceMask; empty if the parameter is missing or not a number
   InfoNeeds needs;
   std::string_view word;  // the four-letter word that needs the same parts of ServerEnvironment
+  // If not empty, the command lists paths or changes the server. It then needs a superuser, unless this four-letter
+  // word, which does the same for anyone, is allowed.
+  std::string_view restricted_like;
 };
 AdminPlan admin_plan(const AdminRequest& request);
 
 // Returns the response body, formatted like Jackson's output. Errors are reported in its "error" field.
 std::string admin_response(const AdminRequest& request, const ServerInfo& info);
+// Returns the response body of a restricted command whose client may not run it.
+std::string admin_forbidden_response(const AdminRequest& request);
 // Returns the response body of the snapshot or the restore command. `error` is empty on success.
 std::string admin_backup_response(AdminAction action, std::string_view error, std::optional<Zxid> last_zxid = {});
 // Returns the HTML index page served at the command URL.

@@ -70,6 +70,7 @@ struct ServerInfo {
   const Metrics* metrics = nullptr;
   bool serving = true;
   bool read_only = false;
+  bool root_is_public = true;       // a client without a login may list the children of the root
   std::string mode = "standalone";  // leader, follower, observer, read-only
   ServerId server_id = 0;
   ServerStats stats;

@@ -22,7 +22,6 @@ void add_id(Ids& ids, Id id) {
 
 Authenticator::Authenticator(const ZooConfig& config)
     : skip_acl_(config.skip_acl),
-      use_forwarded_for_(config.admin_use_forwarded_for),
       digest_algorithm_(config.digest_algorithm),
       super_digest_(config.super_digest),
       ensemble_names_(config.ensemble_auth_names),
@@ -99,27 +98,16 @@ Ids Authenticator::ids_of(const HttpCredentials& client) const {
   if (scheme == "digest" && space != std::string_view::npos) {
     const NullableBytes secret = Slice::copy_of(client.authorization.substr(space + 1));
     if (authenticate(scheme, secret, ids) != KeeperCode::kOk) ids.clear();
-  } else if (scheme == "ip") {
-    const bool forwarded = use_forwarded_for_ && !client.forwarded_for.empty();
-    // The proxy appends its client's address. The client itself wrote any earlier entries.
-    const size_t comma = client.forwarded_for.rfind(',');
-    const std::string_view last = trim(client.forwarded_for.substr(comma == std::string_view::npos ? 0 : comma + 1));
-    ids.push_back({"ip", std::string(forwarded ? last : client.peer_ip)});
   } else if (scheme == "x509" && !client.subject.empty()) {
     add_certificate(std::string(client.subject), ids);
   }
   return ids;
 }
 
-KeeperCode Authenticator::authorize_admin(const HttpCredentials& client, const IndexedAcl& acl) const {
+KeeperCode Authenticator::authorize_admin(const HttpCredentials& client) const {
   const Ids ids = ids_of(client);
   if (ids.empty()) return KeeperCode::kAuthFailed;
-  int32_t perms = 0;
-  for (const Id& id : ids) {
-    if (id.scheme == "super") return KeeperCode::kOk;
-    perms |= granted(acl, id);
-  }
-  return (perms & kPermAll) == kPermAll ? KeeperCode::kOk : KeeperCode::kNoAuth;
+  return std::ranges::find(ids, "super", &Id::scheme) != ids.end() ? KeeperCode::kOk : KeeperCode::kNoAuth;
 }
 
 bool Authenticator::valid_id(const Id& id) const {

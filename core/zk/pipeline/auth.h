@@ -21,9 +21,7 @@ using Ids = std::vector<Id>;
 
 // The parts of an admin server request that identify its client.
 struct HttpCredentials {
-  std::string_view authorization;  // the header: "digest USER:PASSWORD", "ip" or "x509"
-  std::string_view peer_ip;
-  std::string_view forwarded_for;  // the X-Forwarded-For header; may be empty
+  std::string_view authorization;  // the header: "digest USER:PASSWORD" or "x509"
   std::string_view subject;        // of the verified client certificate; empty without one
 };
 
@@ -40,10 +38,9 @@ class Authenticator {
   void add_certificate(const std::string& subject, Ids& ids) const;
   // Returns true if `acl` grants `ids` at least one of the permissions in `perms`.
   bool allowed(const IndexedAcl& acl, int32_t perms, const Ids& ids) const;
-  // Checks that an HTTP client is a superuser or has every permission in `acl`. Errors: kAuthFailed, kNoAuth. The
-  // caller gets access to all nodes, so unlike in Apache, neither world:anyone nor skipACL grants it.
-  // Source: Commands.handleAuthentication, handleAuthorization @ 3.9.5.
-  KeeperCode authorize_admin(const HttpCredentials& client, const IndexedAcl& acl) const;
+  // Checks that an HTTP client is a superuser. Errors: kAuthFailed, kNoAuth. Apache checks the ACL of the root instead,
+  // which any client can change by default. Source: Commands.handleAuthentication, handleAuthorization @ 3.9.5.
+  KeeperCode authorize_admin(const HttpCredentials& client) const;
   // Returns the ACL to store, with duplicates removed and auth: entries expanded. The size of the expansion is
   // subtracted from `room_bytes`. Returns nullopt (InvalidACL) if the ACL is invalid or does not fit.
   std::optional<AclList> fix_up(const AclList& acl, const Ids& ids, int64_t& room_bytes) const;
@@ -62,7 +59,6 @@ class Authenticator {
   int32_t granted(const IndexedAcl& acl, const Id& caller) const;  // apart from world:anyone
 
   bool skip_acl_;
-  bool use_forwarded_for_;
   std::string digest_algorithm_;
   std::string super_digest_;
   std::vector<std::string> ensemble_names_;

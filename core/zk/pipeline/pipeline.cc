@@ -719,6 +719,7 @@ ServerInfo Pipeline::info(const ServerEnvironment& environment, InfoNeeds needs,
   info.drop_probability = connection_throttle_.drop_probability();
   info.read_only = read_only_;
   info.server_id = server_id_;
+  info.root_is_public = auth_.allowed(tree.acl_of(*tree.find("/")), kPermRead, {});
 
   info.last_zxid = tree.last_zxid();
   info.node_count = static_cast<int64_t>(tree.node_count()) + 1;  // Apache counts the root twice, as "" and "/"

@@ -7,6 +7,7 @@ import signal
 import socket
 import ssl
 import struct
+import threading
 import zlib
 
 import pytest
@@ -89,24 +90,24 @@ def test_a_new_server_continues_from_a_compressed_snapshot(start):
 
 def test_access_control_and_rate_limit(start):
     server = start("")
+    # Any client can do this while the root has its default ACL.
+    own = zkwire.acls((31, "world", "anyone"), (31, "digest", zkwire.digest("guest:guest")), (31, "ip", "127.0.0.0/8"))
+    assert zkwire.ZkConnection(server.port).call("setACL", zkwire.buf("/") + own + zkwire.i32(-1))[2] == 0
     for method, command in ("GET", "snapshot"), ("POST", "restore"):
         body = (
             b"x" * 3_000_000 if method == "POST" else None
         )  # the client must get the response although the body is not used
-        # The root's default ACL, world:anyone, does not count.
         statuses = [
             request(server.admin, method, command, body, auth).status
-            for auth in (None, "Basic eDp4", "digest root:wrong", "ip")
+            for auth in (None, "Basic eDp4", "ip", "digest root:wrong", "digest guest:guest")
         ]
-        assert statuses == [401, 401, 403, 403]
+        assert statuses == [401, 401, 401, 403, 403]
     assert [request(server.admin, "POST", "snapshot").status, request(server.admin, "GET", "restore").status] == [
         405,
         405,
     ]
-    c = zkwire.ZkConnection(server.port)
-    assert c.call("setACL", zkwire.buf("/") + zkwire.acls((31, "ip", "127.0.0.0/8")) + zkwire.i32(-1))[2] == 0
     # The rejected requests have not used up the rate limit.
-    r = request(server.admin, "GET", "snapshot?streaming=false", auth="ip")
+    r = request(server.admin, "GET", "snapshot?streaming=false")
     assert (r.status, json.loads(r.body)) == (200, {"command": "snapshot", "error": None})
     backup = (server.version_2 / f"snapshot.{r.headers['last_zxid'][2:]}").read_bytes()
     assert len(backup) == int(r.headers["snapshot_size"])
@@ -131,20 +132,61 @@ def test_switched_off(start, setting, statuses):
     assert [request(server.admin, "GET", "snapshot").status, restore(server.admin, b"").status] == statuses
 
 
-def test_only_the_last_forwarded_address_is_trusted(start):
-    server = start(NO_LIMIT + "IPAuthenticationProvider.usexforwardedfor=true\n")
-    c = zkwire.ZkConnection(server.port)
-    assert c.call("setACL", zkwire.buf("/") + zkwire.acls((31, "ip", "192.0.2.1")) + zkwire.i32(-1))[2] == 0
-    c.close()
+def test_commands_that_list_paths_or_reset_follow_the_whitelist(start):
+    words = {"dump": "dump", "watches": "wchc", "watches_by_path": "wchp", "wchp": "wchp", "stat_reset": "srst",
+             "crst": "crst", "orst": "crst", "stmk?traceMask=1": "stmk"}  # fmt: skip
+    closed, partly = (start(f"4lw.commands.whitelist=ruok{more}\n") for more in ("", ",wchp"))
+    for command, word in words.items():
+        for auth in None, "digest root:wrong":
+            r = request(closed.admin, "GET", command, auth=auth)
+            assert (
+                r.status == 403 and f"a superuser, or {word} in 4lw.commands.whitelist" in json.loads(r.body)["error"]
+            )
+        assert request(closed.admin, "GET", command).status == 200
+        assert request(partly.admin, "GET", command, auth=None).status == (200 if word == "wchp" else 403)
+    assert json.loads(request(partly.admin, "GET", "gtmk", auth=None).body)["tracemask"] == 306
 
-    def status(*values):
-        headers = "".join(f"X-Forwarded-For: {value}\r\n" for value in values)
-        with socket.create_connection(("127.0.0.1", server.admin), kzlib.LIMIT) as s:
-            s.sendall(f"GET /commands/snapshot HTTP/1.0\r\nAuthorization: ip\r\n{headers}\r\n".encode())
-            return int(s.makefile("rb").read().split()[1])
 
-    assert status("192.0.2.1, 198.51.100.7") == status("192.0.2.1", "198.51.100.7") == status("192.0.2.1,") == 403
-    assert status("192.0.2.1") == status("198.51.100.7, 192.0.2.1") == 200
+def test_metrics_do_not_name_the_children_of_a_protected_root(start):
+    server = start("4lw.commands.whitelist=ruok\n")
+    fill(server.address, "confidential")
+    assert b"confidential" in request(server.admin, "GET", "monitor", auth=None).body
+    private = zkwire.acls((31, "digest", zkwire.digest("other:password")))
+    assert zkwire.ZkConnection(server.port).call("setACL", zkwire.buf("/") + private + zkwire.i32(-1))[2] == 0
+    body = request(server.admin, "GET", "monitor", auth=None).body
+    assert b"znode_count" in body and b"confidential" not in body
+
+
+def test_snapshots_under_load_contain_only_whole_multis(start):
+    server = start(NO_LIMIT + "snapCount=100\n")
+    c = zklib.client(server.address)
+    paths = [f"/{n}/value" for n in range(12)]
+    for path in paths:
+        c.create(path.rpartition("/")[0], bytes(500_000))
+        c.create(path, b"<0>")
+    done, commits = threading.Event(), []
+
+    def write():
+        while not done.is_set():
+            multi = c.transaction()
+            for path in paths:
+                multi.set_data(path, b"<%d>" % (len(commits) + 1))
+            commits.append(multi.commit())
+
+    writer = threading.Thread(target=write)
+    writer.start()
+    try:
+        kzlib.wait_for("periodic snapshots", lambda: len(server.snapshots()) >= 4)
+        backups = [snapshot(server.admin) for _ in range(3)]
+    finally:
+        done.set()
+        writer.join()
+        c.stop()
+        c.close()
+    server.stop()
+    for content in *backups, *(path.read_bytes() for path in server.snapshots()[1:]):
+        values = re.findall(rb"/value....<(\d+)>", content, re.S)
+        assert len(values) == len(paths) and len(set(values)) == 1
 
 
 def test_a_client_certificate_authenticates(start, tmp_path):

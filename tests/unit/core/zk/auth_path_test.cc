@@ -163,36 +163,27 @@ TEST_CASE("path validation matches PathUtils") {
   CHECK(path_problem("/a/../b") == "relative paths not allowed");
 }
 
-TEST_CASE("an admin server client needs every permission under its own identity") {
-  const Id root{"digest", Authenticator::digest_id("root:secret")};
-  const AclList acl{{kPermAll, root}, {kPermAll, {"ip", "10.0.0.0/8"}}, {kPermAll, {"x509", "CN=backup"}}};
-  const auto check = [&](const std::string& settings, const HttpCredentials& client, const AclList& of_root) {
-    return Authenticator(config_of(settings)).authorize_admin(client, IndexedAcl(of_root));
+TEST_CASE("an admin server client must be a superuser") {
+  const auto check = [](const std::string& settings, const HttpCredentials& client) {
+    return Authenticator(config_of(settings)).authorize_admin(client);
   };
-  const auto header = [](std::string_view text) {
-    return HttpCredentials{text, "192.0.2.1", "192.0.2.9, 10.1.1.1", ""};
-  };
-  CHECK(check("", header("digest root:secret"), acl) == KeeperCode::kOk);
-  CHECK(check("", header("digest root:wrong"), acl) == KeeperCode::kNoAuth);
-  for (const char* text : {"", "digest", "Basic cm9vdA==", "world anyone", "super", "sasl root", "x509", " ip"}) {
+  const std::string super =
+      "DigestAuthenticationProvider.superDigest=" + Authenticator::digest_id("root:secret") + "\n";
+  CHECK(check(super, {"digest root:secret", ""}) == KeeperCode::kOk);
+  CHECK(check(super, {"digest root:wrong", ""}) == KeeperCode::kNoAuth);
+  CHECK(check("", {"digest root:secret", ""}) == KeeperCode::kNoAuth);
+  CHECK(check("skipACL=yes\n", {"digest root:secret", ""}) == KeeperCode::kNoAuth);
+  for (const char* text : {"", "digest", "Basic cm9vdA==", "world anyone", "super", "sasl root", "x509", "ip"}) {
     CAPTURE(text);
-    CHECK(check("", header(text), acl) == KeeperCode::kAuthFailed);
+    CHECK(check(super, {text, ""}) == KeeperCode::kAuthFailed);
   }
-  CHECK(check("DigestAuthenticationProvider.enabled=false\n", header("digest root:secret"), acl) ==
+  CHECK(check(super + "DigestAuthenticationProvider.enabled=false\n", {"digest root:secret", ""}) ==
         KeeperCode::kAuthFailed);
-  CHECK(check("", header("digest root:secret"), {{kPermAll - kPermDelete, root}}) == KeeperCode::kNoAuth);
-  CHECK(check("", header("digest root:secret"), {{kPermAll - kPermDelete, root}, {kPermDelete, root}}) ==
-        KeeperCode::kOk);
-  CHECK(check("skipACL=yes\n", header("digest root:secret"), open_acl()) == KeeperCode::kNoAuth);
-  CHECK(check("DigestAuthenticationProvider.superDigest=" + root.id + "\n", header("digest root:secret"), open_acl()) ==
-        KeeperCode::kOk);
 
-  CHECK(check("", {"ip", "10.2.2.2", "", ""}, acl) == KeeperCode::kOk);
-  CHECK(check("", header("ip 10.2.2.2"), acl) == KeeperCode::kNoAuth);
-  CHECK(check("IPAuthenticationProvider.usexforwardedfor=true\n", header("ip"), acl) == KeeperCode::kOk);
-
-  const std::string x509 = "authProvider.1=org.apache.zookeeper.server.auth.X509AuthenticationProvider\n";
-  CHECK(check(x509, {"x509", "", "", "CN=backup"}, acl) == KeeperCode::kOk);
-  CHECK(check(x509, {"x509", "", "", "CN=other"}, acl) == KeeperCode::kNoAuth);
-  CHECK(check(x509, header("x509 CN=backup"), acl) == KeeperCode::kAuthFailed);
+  const std::string x509 =
+      "authProvider.1=org.apache.zookeeper.server.auth.X509AuthenticationProvider\n"
+      "X509AuthenticationProvider.superUser=CN=backup\n";
+  CHECK(check(x509, {"x509", "CN=backup"}) == KeeperCode::kOk);
+  CHECK(check(x509, {"x509", "CN=other"}) == KeeperCode::kNoAuth);
+  CHECK(check(x509, {"x509 CN=backup", ""}) == KeeperCode::kAuthFailed);
 }

@@ -351,10 +351,12 @@ TEST_CASE("each key of 3.9 takes effect or produces a notice") {
   REQUIRE(config.has_value());
   CHECK(
       (config->admin_rate_limit_interval_ms == 7 && !config->admin_restore_enabled && config->admin_snapshot_enabled));
-  CHECK_FALSE(config->admin_use_forwarded_for);  // Apache would ignore that flag, because it lacks the prefix
   REQUIRE(config->notices.size() == 4);
-  CHECK(config->notices[0].contains("usexforwardedfor: ignored, as in Apache"));
-  CHECK(config->notices[1].starts_with("admin.needClientAuth applies only to HTTPS"));
-  CHECK(config->notices[2].starts_with("zoo.cfg:2: fips-mode: ignored: kz has no FIPS mode"));
-  CHECK(config->notices[3] == "zoo.cfg:3: ssl.sslProvider: ignored: kz always uses OpenSSL");
+  const auto noticed = [&](std::string_view text) {
+    return std::ranges::any_of(config->notices, [&](const std::string& notice) { return notice.contains(text); });
+  };
+  CHECK(noticed("usexforwardedfor: ignored: the admin server does not authorize a client by its address"));
+  CHECK(noticed("admin.needClientAuth applies only to HTTPS"));
+  CHECK(noticed("zoo.cfg:2: fips-mode: ignored: kz has no FIPS mode"));
+  CHECK(noticed("zoo.cfg:3: ssl.sslProvider: ignored: kz always uses OpenSSL"));
 }
