@@ -364,6 +364,8 @@ TEST_CASE("container: ZooKeeper's data directories") {
     {"and its log is gone", "ZOO_DATA_DIR=/x\n/x/version-2/snapshot.4", "error: /x has snapshots, but no transaction log"},
     {"also from Bitnami's directory", "ZOO_DATA_DIR=/bitnami/zookeeper/data\n/bitnami/zookeeper/data/version-2/snapshot.4",
      "error: /bitnami/zookeeper/data has snapshots, but no transaction log"},
+    {"also from Bitnami's directory", "ZOO_DATA_DIR=/bitnami/zookeeper/data\n/bitnami/zookeeper/data/version-2/snapshot.4",
+     "error: /bitnami/zookeeper/data has snapshots, but no transaction log"},
     {"only the log is chosen", "ZOO_DATA_LOG_DIR=/datalog\n/var/lib/zookeeper/data/version-2/snapshot.0\n/datalog/version-2/log.1",
      "dataDir=/var/lib/zookeeper/data\ndataLogDir=/datalog"},
     {"paths that do not exist", "ZOOKEEPER_DATA_DIR=/x\nZOOKEEPER_DATA_LOG_DIR=/y",
