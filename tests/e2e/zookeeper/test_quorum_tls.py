@@ -148,7 +148,8 @@ def test_rolling_upgrade_to_tls_under_load(kz, tmp_path):
         "sslQuorum=true\nportUnification=true\n",
         "sslQuorum=true\nportUnification=false\n",
     ]
-    with Ensemble(kz, tmp_path / "e", {1: "kz", 2: "apache", 3: "kz"}, tick_ms=1000) as e:
+    hosts = dict.fromkeys((1, 2, 3), "localhost")  # the name in the certificate
+    with Ensemble(kz, tmp_path / "e", {1: "kz", 2: "apache", 3: "kz"}, tick_ms=1000, hosts=hosts) as e:
         plain = {sid: m.config.read_text() for sid, m in e.members.items()}
         e.start().wait_serving()
         load = ZkLoad(e.addresses, pause=0.05)  # a faster load only slows down the start of each JVM
