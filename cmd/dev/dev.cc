@@ -24,8 +24,6 @@
 #include "cmd/process/logging.h"
 #include "cmd/process/shutdown_deadline.h"
 #include "cmd/terminal/rows.h"
-#include "cmd/ui/security/owner_access.h"
-#include "cmd/ui/security/request_checks.h"
 #include "core/base/error_text.h"
 #include "core/base/failure.h"
 #include "core/text/escape.h"
@@ -473,8 +471,7 @@ class DevFrontends {
     if (line.console) {
       if (auto started = start_dev_console(cluster_, api_, line.ui_port)) {
         console_ = std::move(*started);
-        banner += "web console on " + console_->url() + "\n";
-        if (console_->serves_only_owner()) banner += ui::owner_link_line(console_->url());
+        banner += dev_console_lines(*console_);
       } else {
         print_dev_error("the web console is not available: " + started.error().text());
       }
@@ -482,8 +479,7 @@ class DevFrontends {
     if (line.api_port) {
       const HostPort address{parsed.get("api-host"), *line.api_port};
       // The API that --ephemeral implies is nobody's choice to let others in.
-      const bool chosen = parsed.has("api-port") || !ui::is_loopback_host(address.host);
-      const DevApiAccess access = chosen ? DevApiAccess::kEveryone : DevApiAccess::kOwner;
+      const DevApiAccess access = parsed.has("api-port") ? DevApiAccess::kEveryone : DevApiAccess::kOwner;
       KZ_TRY(http_, with_context(start_dev_api(options, api_, address, access), "--api-port"));
       banner += "HTTP API on " + api_url() + "\n";
     }
@@ -516,7 +512,7 @@ class DevFrontends {
   std::string ready_line(const std::string& log_file) {
     boost::json::object out = dev::cluster_status(cluster_);
     out.insert({{"api_url", api_url()},
-                {"api_token", ui::printable_owner_token()},
+                {"api_token", dev_api_token()},
                 {"console_url", console_ ? boost::json::value(console_->url()) : boost::json::value()},
                 {"data_dir", cluster_.options().data_dir},
                 {"log_file", log_file}});

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "cmd/dev/faults/kafka_faults.h"
+#include "cmd/ui/security/owner_access.h"
 #include "cmd/ui/security/request_checks.h"
 
 namespace kz::cmd {
@@ -30,9 +31,14 @@ Fallible<std::unique_ptr<ui::Console>> start_dev_console(dev::DevCluster& cluste
   return ui::Console::start(std::move(settings));
 }
 
+std::string dev_console_lines(const ui::Console& console) {
+  const std::string link = console.serves_only_owner() ? ui::owner_link_line(console.url()) : "";
+  return "web console on " + console.url() + "\n" + link;
+}
+
 Fallible<std::unique_ptr<ui::Console>> start_dev_api(const dev::DevOptions& options, dev::DevApi& api,
                                                      const HostPort& address, DevApiAccess access) {
-  const bool open = access == DevApiAccess::kEveryone;
+  const bool open = access == DevApiAccess::kEveryone || !ui::is_loopback_host(address.host);
   std::vector<net::HttpUrl> names;
   if (open) names.push_back({false, options.client_host(), address.port, "/"});
   return ui::Console::start({.host = address.host,
@@ -42,5 +48,7 @@ Fallible<std::unique_ptr<ui::Console>> start_dev_api(const dev::DevOptions& opti
                              .dev_api_only = true,
                              .open_to_all = open});
 }
+
+std::string dev_api_token() { return ui::printable_owner_token(); }
 
 }  // namespace kz::cmd
