@@ -150,6 +150,7 @@ TEST_CASE("container: listeners") {
     {"host and port", "KAFKA_ADVERTISED_HOST_NAME=10.0.0.5\nKAFKA_ADVERTISED_PORT=7091",
      "advertised.listeners=PLAINTEXT://10.0.0.5:7091\nlisteners=PLAINTEXT://:9092\n!advertised.host.name\n!advertised.port"},
     {"KAFKA_PORT", "KAFKA_ADVERTISED_HOST_NAME=a\nKAFKA_PORT=9094", "advertised.listeners=PLAINTEXT://a:9094\nlisteners=PLAINTEXT://:9094"},
+    {"KAFKA_HOST_NAME", "KAFKA_HOST_NAME=a", "listeners=PLAINTEXT://a:9092\n!host.name"},
     {"listeners win", "KAFKA_ADVERTISED_HOST_NAME=a\nKAFKA_ADVERTISED_LISTENERS=PLAINTEXT://b:1",
      "advertised.listeners=PLAINTEXT://b:1\nnote: No effect (the listeners are set): KAFKA_ADVERTISED_HOST_NAME"},
     {"Docker's socket", "KAFKA_ADVERTISED_HOST_NAME=a\n/var/run/docker.sock", "warning: kz does not ask Docker"},
