@@ -17,7 +17,6 @@ man=$dest$prefix/share/man/man1
 bash=$dest$prefix/share/bash-completion/completions
 zsh=$dest$prefix/share/zsh/site-functions
 fish=$dest$prefix/share/fish/vendor_completions.d
-scripts=$here/packaging/install-scripts.sh
 
 # The files of packaging/config, and their places. Existing or edited ones are never overwritten or removed.
 samples="server.properties $kafka/config/server.properties
@@ -42,25 +41,66 @@ for link in "$dest$kafka"/{bin,config,config/kraft,libs} "$dest$zookeeper"/{bin,
   exit 2
 done
 
+# Prints the first owner other than root on the way from its home down to this directory.
+foreign_owner() { # DIRECTORY
+  local path=$1 owner found=
+  while [[ $path/ == "$dest$kafka"/* || $path/ == "$dest$zookeeper"/* ]]; do
+    owner=$(stat -L -c %u "$path" 2> /dev/null) && [ "$owner" != 0 ] && found=$owner
+    [[ $path == */* ]] || break
+    path=${path%/*}
+  done
+  echo "$found"
+}
+
+# Runs a command that changes a directory in a home. A user who owns the home can replace that directory by a link at any
+# moment, so root gives the command only that user's permissions, and no terminal.
+change() { # DIRECTORY COMMAND...
+  local directory=$1 owner=
+  shift
+  [ "$EUID" != 0 ] || owner=$(foreign_owner "$directory")
+  if [ -z "$owner" ]; then
+    "$@"
+    return
+  fi
+  local group
+  group=$(id -g "$owner" 2> /dev/null) || group=65534
+  setsid -w setpriv --reuid "$owner" --regid "$group" --clear-groups env -i "PATH=$PATH" "$@" < /dev/null && return
+  echo "$directory is changed with the permissions of user $owner, who owns its home. Give that user the whole home with" \
+    "\`chown -R $owner\`, or give it to root." >&2
+  return 1
+}
+
+# That user may be unable to read the source tree, or root's TMPDIR.
+staged=$(if [ "$EUID" = 0 ]; then TMPDIR=/tmp; fi && mktemp -d "${TMPDIR:-/tmp}/kz-install.XXXXXX")
+trap 'rm -r "$staged"' EXIT
+chmod 755 "$staged"
+install -m 644 "$here"/packaging/{install-scripts.sh,script.sh.in,script-classes.txt} "$staged"
+scripts=$staged/install-scripts.sh
+
 has_apache_jars() { compgen -G "$1/kafka_*.jar" > /dev/null || compgen -G "$1/zookeeper-[0-9]*.jar" > /dev/null; }
 
 # Unlike install(1), this does nothing by name after it has created the file, when the name may have become a link.
-copy_into_home() { mkdir -p "${2%/*}" && cp -T --remove-destination --preserve=mode "$1" "$2"; }
+copy_into_home() {
+  change "${2%/*}" mkdir -p "${2%/*}" && change "${2%/*}" cp -T --remove-destination --preserve=mode "$1" "$2"
+}
 
 remove() {
   for link in "$bash"/* "$fish"/*; do
     case $(readlink "$link") in kz | kz.fish) rm "$link" ;; esac
   done
-  for home in "$kafka" "$zookeeper"; do "$scripts" --remove "$dest$home/bin"; done
+  for home in "$kafka" "$zookeeper"; do
+    change "$dest$home/bin" sh "$scripts" --remove "$dest$home/bin"
+    change "$dest$home/bin" rm -f "$dest$home/bin/kz"
+  done
   echo "$samples" | while read -r name path; do
     file=$dest$path
     if [ ! -e "$file" ]; then continue; fi
-    if cmp -s "$here/packaging/config/$name" "$file"; then rm "$file"; else echo "kept: $file"; fi
+    if cmp -s "$here/packaging/config/$name" "$file"; then change "${file%/*}" rm -f "$file"; else echo "kept: $file"; fi
   done
-  rm -f "$dest$prefix/bin/kz" "$dest$kafka/bin/kz" "$dest$zookeeper/bin/kz" "$man/kz.1" "$man"/kz-*.1 "$bash/kz" "$zsh/_kz" "$fish/kz.fish"
+  rm -f "$dest$prefix/bin/kz" "$man/kz.1" "$man"/kz-*.1 "$bash/kz" "$zsh/_kz" "$fish/kz.fish"
   # Directories that still hold data, logs or other files remain.
   for directory in "$kafka"/{bin,config/kraft,config,libs} "$kafka" "$zookeeper"/{bin,conf,lib} "$zookeeper"; do
-    rmdir "$dest$directory" 2> /dev/null || true
+    change "$dest${directory%/*}" rmdir "$dest$directory" 2> /dev/null || true
   done
   echo "removed: $prefix/bin/kz and its scripts in $kafka/bin and $zookeeper/bin"
 }
@@ -91,10 +131,8 @@ for name in "${names[@]}"; do
   [ -e "$bash/$name" ] || ln -sf kz "$bash/$name"
   [ -e "$fish/$name.fish" ] || ln -sf kz.fish "$fish/$name.fish"
 done
-"$scripts" "$dest$kafka/bin" "${kafka_names[@]}"
-"$scripts" "$dest$zookeeper/bin" "${zookeeper_names[@]}"
-staged=$(mktemp -d)
-trap 'rm -r "$staged"' EXIT
+change "$dest$kafka/bin" sh "$scripts" "$dest$kafka/bin" "${kafka_names[@]}"
+change "$dest$zookeeper/bin" sh "$scripts" "$dest$zookeeper/bin" "${zookeeper_names[@]}"
 echo "$samples" | while read -r name path; do
   # Apache's jars stay in use, for example by Kafka Connect, so their directory gets no note.
   if [ "$name" = README-kz.txt ] && has_apache_jars "$dest${path%/*}"; then continue; fi

@@ -2,7 +2,9 @@
 from them."""
 
 import os
+import pathlib
 import shutil
+import tempfile
 
 import pytest
 
@@ -75,6 +77,32 @@ def test_directory_link_of_another_user_needs_consent(tmp_path):
     kzlib.run("sh", "-c", advice, check=0)
     kzlib.run(*install, check=0)
     assert (elsewhere / "server.properties").exists()
+
+
+@pytest.mark.root
+def test_root_changes_another_users_home_only_with_that_users_permissions():
+    with tempfile.TemporaryDirectory(dir="/tmp") as name:  # the user must be able to reach it
+        prefix = pathlib.Path(name)
+        prefix.chmod(0o755)
+        kafka, elsewhere = prefix / "kafka", prefix / "etc"
+        kafka.mkdir()
+        os.chown(kafka, 4321, 4321)
+        homes.install("/bin/true", prefix)
+        assert {path.stat().st_uid for path in kafka.rglob("*")} == {4321}
+        assert {path.stat().st_uid for path in (prefix / "zookeeper").rglob("*")} == {0}
+
+        # The home's owner can rename a link that root has made.
+        elsewhere.mkdir()
+        (kafka / "bin").rename(kafka / "old")
+        (kafka / "bin").symlink_to(elsewhere)
+        install = [kzlib.REPO / "scripts/install.sh", "/bin/true", "", prefix, kafka, prefix / "zookeeper"]
+        assert "with the permissions of user 4321" in kzlib.run(*install, check=1).stderr
+        assert not list(elsewhere.iterdir())
+
+        (kafka / "bin").unlink()
+        (kafka / "old").rename(kafka / "bin")
+        homes.install("--remove", prefix)
+        assert not kafka.exists()
 
 
 def test_homes_are_complete(home):
