@@ -9,6 +9,7 @@
 
 #include "core/base/backoff.h"
 #include "core/base/file_descriptor.h"
+#include "net/address_order.h"
 #include "net/connect_errors.h"
 #include "net/connection.h"
 #include "net/lookup.h"
@@ -29,27 +30,20 @@ struct TcpConnector::Impl : std::enable_shared_from_this<TcpConnector::Impl> {
     ConnectionHandler* handler;
     size_t frame_max;
     std::optional<AddressLookup> lookup;
-    std::vector<Address> addresses;
-    size_t next = 0;
     std::optional<Watch> watch;
     TimerId timer = 0;
     ConnectErrors errors;
-    size_t reported = 0;  // the index of the address that has the most informative error
-
-    void address_failed(const Error& error) {
-      skip_address(host, addresses[next - 1]);
-      if (errors.add(error)) reported = next - 1;
-    }
+    std::string reported_ip;  // the address that has the most informative error
   };
   struct Open {
     std::unique_ptr<Attempt> attempt;
     std::shared_ptr<OutConnection> connection;
     std::string peer;
-    std::string host;
-    std::optional<Address> address;  // the last one that was tried
+    AddressOrder addresses;
 
-    void skip_current_address() const {
-      if (address) skip_address(host, *address);
+    void address_failed(const Error& error) {
+      addresses.failed(error);
+      if (attempt->errors.add(error)) attempt->reported_ip = addresses.current().ip();
     }
   };
 
@@ -93,7 +87,7 @@ class OutConnection final : public Connection {
     const auto closed = connector->open.extract(id());
     if (!closed) return;
     // A server that has responded gets another attempt, because the next address may be one that drops packets.
-    if (!has_responded_) closed.mapped().skip_current_address();
+    if (!has_responded_) closed.mapped().addresses.skip_current();
     if (why.code == Errc::kIo) why.code = Errc::kDisconnected;
     handler_.on_closed(id(), why, std::move(first_bytes));
   }
@@ -106,7 +100,7 @@ class OutConnection final : public Connection {
 
 void TcpConnector::Impl::resolve_then_connect(ConnId id, Attempt& attempt) {
   if (auto numeric = parse_numeric(attempt.host, attempt.port); !numeric.empty()) {
-    attempt.addresses = std::move(numeric);
+    open.at(id).addresses = AddressOrder(attempt.host, std::move(numeric));
     reactor.post([weak = weak_from_this(), id] {
       if (const auto self = weak.lock()) self->connect_next(id);
     });
@@ -123,33 +117,32 @@ void TcpConnector::Impl::resolved(ConnId id, Result<std::vector<Address>> addres
   const auto it = open.find(id);
   if (it == open.end()) return;
   if (!addresses) return failed(id, addresses.error());
-  it->second.attempt->addresses = std::move(*addresses);
+  it->second.addresses = AddressOrder(it->second.attempt->host, std::move(*addresses));
   connect_next(id);
 }
 
 void TcpConnector::Impl::connect_next(ConnId id) {
   const auto it = open.find(id);
   if (it == open.end()) return;
-  Attempt& attempt = *it->second.attempt;
-  while (attempt.next < attempt.addresses.size()) {
-    const Address& address = attempt.addresses[attempt.next++];
-    it->second.address = address;
+  Open& o = it->second;
+  Attempt& attempt = *o.attempt;
+  while (o.addresses.advance()) {
+    const Address& address = o.addresses.current();
     FileDescriptor fd(::socket(address.storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
     if (!fd) {
-      attempt.address_failed({Errc::kIo, "socket", errno});
+      o.address_failed({Errc::kIo, "socket", errno});
       continue;
     }
 
     configure_stream(fd.get(), address, options.send_buffer_bytes, options.receive_buffer_bytes);
-    if (::connect(fd.get(), address.get(), address.size) == 0) return start_tls(id, fd.release(), address);
-    if (errno != EINPROGRESS) {
-      attempt.address_failed(error_of_connect(errno));
+    if (::connect(fd.get(), address.get(), address.size) != 0 && errno != EINPROGRESS) {
+      o.address_failed(error_of_connect(errno));
       continue;
     }
 
     attempt.watch.emplace(reactor, fd.release(), [] {}, [this, id] { connect_finished(id); });
     attempt.watch->arm_write();
-    attempt.timer = reactor.after(connect_timeout(attempt), [weak = weak_from_this(), id] {
+    attempt.timer = reactor.after(o.addresses.connect_timeout(connect_timeout(attempt)), [weak = weak_from_this(), id] {
       const auto self = weak.lock();
       if (!self) return;
       const auto found = self->open.find(id);
@@ -157,7 +150,7 @@ void TcpConnector::Impl::connect_next(ConnId id) {
       found->second.attempt->timer = 0;
       ++self->timeouts[{found->second.attempt->host, found->second.attempt->port}];
       found->second.attempt->watch.reset();
-      found->second.attempt->address_failed({Errc::kTimeout, "connect"});
+      found->second.address_failed({Errc::kTimeout, "connect"});
       self->connect_next(id);
     });
     return;
@@ -183,13 +176,13 @@ void TcpConnector::Impl::connect_finished(ConnId id) {
   int e = 0;
   socklen_t size = sizeof e;
   ::getsockopt(attempt.watch->fd(), SOL_SOCKET, SO_ERROR, &e, &size);
-  if (e != 0) {
-    attempt.address_failed(error_of_connect(e));
+  if (e != 0) it->second.address_failed(error_of_connect(e));
+  if (e != 0 || !it->second.addresses.accept_connection()) {
     attempt.watch.reset();
     connect_next(id);
     return;
   }
-  const Address address = attempt.addresses[attempt.next - 1];
+  const Address address = it->second.addresses.current();
   const int fd = attempt.watch->release();
   attempt.watch.reset();
   start_tls(id, fd, address);
@@ -205,7 +198,7 @@ void TcpConnector::Impl::start_tls(ConnId id, int fd, const Address& address) {
                        return;
                      }
                      if (socket) return established(id, std::move(*socket), address);
-                     it->second.attempt->address_failed(socket.error());
+                     it->second.address_failed(socket.error());
                      connect_next(id);
                    });
 }
@@ -233,8 +226,7 @@ void TcpConnector::Impl::failed(ConnId id, Error why) {
   ConnectionHandler* handler = attempt.handler;
   reactor.cancel(attempt.timer);
   // The handler may still call peer() to log the address that failed.
-  if (!attempt.addresses.empty()) {
-    const std::string ip = attempt.addresses[attempt.reported].ip();
+  if (const std::string& ip = attempt.reported_ip; !ip.empty()) {
     it->second.peer = fmt::format("{}/{}:{}", attempt.host == ip ? "" : attempt.host, ip, attempt.port);
   }
   handler->on_closed(id, why, {});
@@ -256,7 +248,7 @@ ConnId TcpConnector::open(const std::string& host, uint16_t port, ConnectionHand
   const ConnId id = next_conn_id();
   Impl::Open& o = impl_->open[id];
   o.attempt = std::make_unique<Impl::Attempt>();
-  o.host = o.attempt->host = host;
+  o.attempt->host = host;
   o.attempt->port = port;
   o.attempt->handler = &handler;
   o.attempt->frame_max = frame_max;
@@ -279,7 +271,7 @@ void TcpConnector::close(ConnId conn) {
 }
 
 void TcpConnector::abort(ConnId conn) {
-  if (const auto it = impl_->open.find(conn); it != impl_->open.end()) it->second.skip_current_address();
+  if (const auto it = impl_->open.find(conn); it != impl_->open.end()) it->second.addresses.skip_current();
   close(conn);
 }
 
@@ -292,7 +284,7 @@ std::string TcpConnector::peer(ConnId conn) const {
 
 bool TcpConnector::resolving(ConnId conn) const {
   const auto it = impl_->open.find(conn);
-  return it != impl_->open.end() && it->second.attempt && it->second.attempt->addresses.empty();
+  return it != impl_->open.end() && it->second.attempt && it->second.addresses.empty();
 }
 
 }  // namespace kz::net

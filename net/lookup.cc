@@ -57,7 +57,6 @@ struct Lookups {
   size_t threads KZ_GUARDED_BY(mutex) = 0;
   Result<std::vector<Address>> (*resolver)(const std::string&, uint16_t) KZ_GUARDED_BY(mutex) = nullptr;
   std::map<std::string, KnownName> known KZ_GUARDED_BY(mutex);
-  std::map<Name, std::string> skipped KZ_GUARDED_BY(mutex);  // the IP address that has failed last
   uint64_t updates KZ_GUARDED_BY(mutex) = 0;
 
   KnownName& entry_of(const std::string& host) KZ_REQUIRES(mutex) {
@@ -118,16 +117,6 @@ void forget_unless_peer(const std::string& host) {
   MutexLock lock(all.mutex);
   const auto it = all.known.find(host);
   if (it != all.known.end() && !it->second.pinned && !it->second.prefetched) all.known.erase(it);
-}
-
-void begin_after_skipped(const std::string& host, std::vector<Address>& addresses) {
-  if (addresses.size() < 2) return;
-  Lookups& all = lookups();
-  MutexLock lock(all.mutex);
-  const auto skipped = all.skipped.find({host, addresses.front().port()});
-  if (skipped == all.skipped.end()) return;
-  const auto failed = std::ranges::find(addresses, skipped->second, &Address::ip);
-  if (failed != addresses.end()) std::ranges::rotate(addresses, failed + 1);
 }
 
 }  // namespace
@@ -209,14 +198,6 @@ Result<std::vector<Address>> resolve_own_name(const std::string& host, uint16_t 
   return found;
 }
 
-void skip_address(const std::string& host, const Address& address) {
-  if (!parse_numeric(host, 0).empty()) return;
-  Lookups& all = lookups();
-  MutexLock lock(all.mutex);
-  if (all.skipped.size() >= kKnownNamesMax) all.skipped.clear();
-  all.skipped[{host, address.port()}] = address.ip();
-}
-
 struct AddressLookup::Shared {
   explicit Shared(AddressLookup* lookup) : owner(lookup) {}
   Guarded<AddressLookup*> owner;  // null once the lookup is canceled
@@ -227,7 +208,6 @@ void AddressLookup::start(const std::string& host, uint16_t port, Done done) {
   cancel();
   shared_ = std::make_shared<Shared>(this);
   done_ = std::move(done);
-  host_ = host;
 
   // Connections that join a slow query do not each wait again.
   timer_ = executor_.after(std::max(kLookupWait - query_age({host, 0}), Duration{}), [this, host, port] {
@@ -258,7 +238,6 @@ void AddressLookup::start(const std::string& host, uint16_t port, Done done) {
 void AddressLookup::finish(Result<std::vector<Address>> found) {
   Done done = std::move(done_);
   cancel();
-  if (found) begin_after_skipped(host_, *found);
   done(std::move(found));
 }
 

@@ -49,10 +49,6 @@ void pin_address(const std::string& host);
 // Returns the addresses of a name on which this process listens, and pins it. Blocks unless has_address(host).
 Result<std::vector<Address>> resolve_own_name(const std::string& host, uint16_t port);
 
-// Makes AddressLookup begin with the address that follows `address`, for this name and the port of `address`. Call it
-// when the server there has failed. One that accepts connections but cannot serve would otherwise hide all others.
-void skip_address(const std::string& host, const Address& address);
-
 // AddressLookup finds the addresses for one connection. It sends a query, and falls back to the last addresses if the
 // query fails or has taken kLookupWait. A late response is kept for the next connection, also after cancel().
 // Use it only on its executor, which outlives it.
@@ -73,7 +69,6 @@ class AddressLookup {
 
   struct Shared;
   Executor& executor_;
-  std::string host_;
   std::shared_ptr<Shared> shared_;  // null if there is no lookup
   Done done_;
   TimerId timer_ = 0;

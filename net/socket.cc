@@ -118,7 +118,7 @@ Result<std::vector<Address>> resolve(const std::string& host, uint16_t port) {
     Address a;
     std::memcpy(&a.storage, i->ai_addr, i->ai_addrlen);
     a.size = i->ai_addrlen;
-    // /etc/hosts may list an address twice, which would defeat skip_address().
+    // /etc/hosts may list an address twice, which would defeat the rotation of AddressOrder.
     if (std::ranges::count(out, a.ip(), &Address::ip) > 0) continue;
     // Put IPv4 first, as the Java clients do.
     if (i->ai_family == AF_INET) {

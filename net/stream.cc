@@ -5,6 +5,7 @@
 #include "core/base/error_text.h"
 #include "core/base/file_descriptor.h"
 #include "core/ports/net.h"
+#include "net/address_order.h"
 #include "net/connect_errors.h"
 #include "net/linger.h"
 #include "net/lookup.h"
@@ -142,7 +143,7 @@ struct Dial::Attempt : std::enable_shared_from_this<Dial::Attempt> {
   void stop();
   void resolved(Result<std::vector<Address>> found);
   void next_address();
-  void skip_current_address();
+  void address_failed(const Error& why);
   void on_connect_done();
   void complete(Result<std::shared_ptr<Stream>> result);
 
@@ -151,8 +152,7 @@ struct Dial::Attempt : std::enable_shared_from_this<Dial::Attempt> {
   Duration timeout;
   TlsConfig tls;
   Done done;
-  std::vector<Address> addresses;
-  size_t address = 0;
+  AddressOrder addresses;
   std::optional<Watch> watch;
   TimerId timer = 0;
   std::optional<TlsHandshakes> handshake;
@@ -170,10 +170,8 @@ void Dial::Attempt::start() {
 }
 
 void Dial::Attempt::resolved(Result<std::vector<Address>> found) {
-  addresses.clear();
-  address = 0;
   if (found) {
-    addresses = std::move(*found);
+    addresses = AddressOrder(target.host, std::move(*found));
   } else {
     errors.add(found.error());
   }
@@ -182,29 +180,28 @@ void Dial::Attempt::resolved(Result<std::vector<Address>> found) {
 
 // Called at the start, and whenever an address has failed.
 void Dial::Attempt::next_address() {
-  skip_current_address();
-  while (address < addresses.size()) {
-    const Address& a = addresses[address++];
+  while (addresses.advance()) {
+    const Address& a = addresses.current();
     FileDescriptor fd(::socket(a.storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
     if (!fd) {
-      errors.add({Errc::kIo, "socket", errno});
+      address_failed({Errc::kIo, "socket", errno});
       continue;
     }
 
     configure_stream(fd.get(), a);
     if (::connect(fd.get(), a.get(), a.size) != 0 && errno != EINPROGRESS) {
-      errors.add(error_of_connect(errno));
+      address_failed(error_of_connect(errno));
       continue;
     }
 
     watch.emplace(reactor, fd.release(), [] {}, [this] { on_connect_done(); });
     watch->arm_write();
-    timer = reactor.after(timeout, [weak = weak_from_this()] {
+    timer = reactor.after(addresses.connect_timeout(timeout), [weak = weak_from_this()] {
       const auto self = weak.lock();
       if (!self) return;
       self->timer = 0;
       self->watch.reset();
-      self->errors.add({Errc::kTimeout, "connect"});
+      self->address_failed({Errc::kTimeout, "connect"});
       self->next_address();
     });
     return;
@@ -220,15 +217,15 @@ void Dial::Attempt::on_connect_done() {
   int e = 0;
   socklen_t size = sizeof e;
   ::getsockopt(watch->fd(), SOL_SOCKET, SO_ERROR, &e, &size);
-  if (e != 0) {
-    errors.add(error_of_connect(e));
+  if (e != 0) address_failed(error_of_connect(e));
+  if (e != 0 || !addresses.accept_connection()) {
     watch.reset();
     return next_address();
   }
 
   const int fd = watch->release();
   watch.reset();
-  const Address& to = addresses[address - 1];
+  const Address& to = addresses.current();
   if (tls) {
     // A suspended process still accepts connections but never responds, so the handshake needs its own timeout.
     timer = reactor.after(timeout, [weak = weak_from_this()] {
@@ -236,7 +233,7 @@ void Dial::Attempt::on_connect_done() {
       if (!me) return;
       me->timer = 0;
       me->handshake.emplace(me->reactor);
-      me->errors.add({Errc::kTimeout, "TLS handshake"});
+      me->address_failed({Errc::kTimeout, "TLS handshake"});
       me->next_address();
     });
   }
@@ -248,7 +245,7 @@ void Dial::Attempt::on_connect_done() {
                      me->reactor.cancel(std::exchange(me->timer, 0));
                      if (socket)
                        return me->complete(std::make_shared<Stream>(me->reactor, std::move(*socket), loopback));
-                     me->errors.add(socket.error());
+                     me->address_failed(socket.error());
                      me->next_address();
                    });
 }
@@ -260,12 +257,13 @@ void Dial::Attempt::complete(Result<std::shared_ptr<Stream>> result) {
   callback(std::move(result));
 }
 
-void Dial::Attempt::skip_current_address() {
-  if (address > 0) skip_address(target.host, addresses[address - 1]);
+void Dial::Attempt::address_failed(const Error& why) {
+  addresses.failed(why);
+  errors.add(why);
 }
 
 void Dial::Attempt::stop() {
-  if (done) skip_current_address();  // the caller's time has run out, or another target was faster
+  if (done) addresses.skip_current();  // the caller's time has run out, or another target was faster
   lookup.cancel();
   done = nullptr;
   reactor.cancel(std::exchange(timer, 0));

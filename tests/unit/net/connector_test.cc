@@ -145,6 +145,30 @@ TEST_CASE("after a server has failed, the next connection begins with another ad
   CHECK(used == "112211");
 }
 
+TEST_CASE("an aborted connection is not followed by one in the other address family") {
+  ConnectorFixture f;
+  // An IPv4-mapped address belongs to the other family, and needs no IPv6 address on the host.
+  set_resolver([](const std::string&, uint16_t port) -> Result<std::vector<Address>> {
+    return std::vector{parse_numeric("127.0.0.1", port).at(0), parse_numeric("::ffff:127.0.0.2", port).at(0)};
+  });
+  f.reactor.run_sync([&] {
+    ZkListenOptions options;
+    options.host = "127.0.0.2";
+    options.port = f.port;
+    REQUIRE(f.server->listen(options));
+  });
+  for (int i = 0; i < 2; ++i) {
+    Client client;
+    const ConnId id = f.open("both.test", f.port, client);
+    REQUIRE(f.until([&] { return client.connected; }));
+    f.reactor.run_sync([&] {
+      CHECK(f.connector->peer(id).contains("127.0.0.1"));
+      f.connector->abort(id);
+    });
+  }
+  set_resolver(nullptr);
+}
+
 TEST_CASE("a refused connection, a failed lookup and a disconnect have different error codes") {
   ConnectorFixture f;
   Client refused, unresolved, left;
