@@ -388,7 +388,7 @@ void ClusterMember::check_replication_later(std::vector<std::string> logged) {
 // The port checks each server to which it connects. The cluster's znodes can also be deleted or replaced during a
 // connection, and the broker must not join what is there then.
 void ClusterMember::register_again(std::move_only_function<void(Fallible<void>)> done) {
-  registration_.find_cluster_id([this, d = std::move(done)](Fallible<std::string> found) mutable {
+  auto on_found = [this, d = std::move(done)](Fallible<std::string> found) mutable {
     cluster_lost_ = found && *found != broker_.cluster_id();
     if (!found) return d(std::unexpected(std::move(found.error())));
     if (cluster_lost_) return d(std::unexpected(wrong_cluster_in_zookeeper(*found, broker_.cluster_id())));
@@ -406,7 +406,8 @@ void ClusterMember::register_again(std::move_only_function<void(Fallible<void>)>
       // The other process may have led or joined ISRs, which a controller must revoke first.
       restart_fence_.run(expiry_wait(), std::move(prepared));
     });
-  });
+  };
+  registration_.find_cluster_id_again(broker_.cluster_id(), std::move(on_found));
 }
 
 // Twice the session timeout, because ZooKeeper checks for expiry only once per tick.

@@ -98,6 +98,17 @@ void Registration::find_cluster_id(std::move_only_function<void(Fallible<std::st
   }));
 }
 
+void Registration::find_cluster_id_again(std::string own, std::move_only_function<void(Fallible<std::string>)> done) {
+  find_cluster_id([this, id = std::move(own), d = std::move(done)](Fallible<std::string> found) mutable {
+    if (!found || !found->empty()) return d(std::move(found));
+    zk_.exists(zkpath::kBrokerIds, false, lifetime_.guard([this, id, e = std::move(d)](const ZkResult& r) mutable {
+      if (!r.ok() && r.code != ZkCode::kNoNode) return e(zk_error("reading /brokers/ids", r.code));
+      // A parent that is older than the last registration is the one that had it.
+      e(r.ok() && r.stat.czxid < last_epoch_ ? id : std::string());
+    }));
+  });
+}
+
 void Registration::cluster_id(std::move_only_function<void(Fallible<std::string>)> done) {
   find_cluster_id([this, d = std::move(done)](Fallible<std::string> found) mutable {
     if (!found || !found->empty()) return d(std::move(found));
@@ -198,6 +209,7 @@ void Registration::create_node(std::shared_ptr<Attempt> attempt) {
       last_session_ = zk_.session_id();
       id_taken_since_.reset();
       const int64_t epoch = r.results[1].stat.czxid;
+      last_epoch_ = epoch;
       const std::string addresses = join(attempt->node.endpoints, ",", zkdata::endpoint_url);
       log_.info("Registered broker {} at path {} with addresses: {}, czxid (broker epoch): {}", attempt->node.id,
                 zkpath::broker(attempt->node.id), addresses, epoch);

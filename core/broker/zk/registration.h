@@ -32,6 +32,9 @@ class Registration {
   void ensure_paths(std::move_only_function<void(Fallible<void>)> done);
   // Reads /cluster/id. The result is empty if the znode does not exist.
   void find_cluster_id(std::move_only_function<void(Fallible<std::string>)> done);
+  // Like find_cluster_id(), for a broker that has registered in the cluster `own`. If an operator has deleted only
+  // /cluster/id, the result is `own`.
+  void find_cluster_id_again(std::string own, std::move_only_function<void(Fallible<std::string>)> done);
   // Reads /cluster/id, and creates it if this is the cluster's first broker.
   void cluster_id(std::move_only_function<void(Fallible<std::string>)> done);
   // Generates the next id above reserved.broker.max.id, for broker.id=-1.
@@ -67,6 +70,7 @@ class Registration {
   Rng& rng_;
   log::Logger log_;
   SessionId last_session_ = 0;  // session of this process's previous registration
+  int64_t last_epoch_ = 0;      // its czxid
   std::optional<TimePoint> id_taken_since_;
   Lifetime lifetime_;
 };

@@ -4,7 +4,9 @@
 
 #include <array>
 #include <memory>
+#include <utility>
 
+#include "core/base/log.h"
 #include "core/kafka/znode/paths.h"
 #include "core/kafka/znode/payloads.h"
 
@@ -90,10 +92,19 @@ void ZkContinuity::refresh() {
     if (cluster_id_.empty()) cluster_id_ = found.cluster_id.value_or("");
 
     // If an operator has deleted the whole cluster, its last counts stay.
-    if (found.cluster_id.value_or(cluster_id_) != cluster_id_) return;
+    if (!has_own_cluster(found)) return;
     if (auto checked = check_counts(found); !checked) return on_rollback_(std::move(checked.error()));
     for (const auto& [path, count] : found.counts) {
       if (count.czxid != 0) counts_[path] = count;
+    }
+
+    const bool lacked_id = std::exchange(lacks_cluster_id_, found.cluster_id.value_or(cluster_id_) != cluster_id_);
+    if (lacks_cluster_id_ && !lacked_id) {
+      log::Logger("kafka.zookeeper.ZooKeeperClient")
+          .warn(
+              "The znode /cluster/id is missing. This broker keeps working, but cannot restart until you run "
+              "`create /cluster/id {}` in `kz zk-cli`, under the chroot of zookeeper.connect",
+              zkdata::encode_cluster_id(cluster_id_));
     }
   });
 }
@@ -125,16 +136,24 @@ void ZkContinuity::check(std::move_only_function<void(Fallible<void>)> done) {
   });
 }
 
+bool ZkContinuity::is_same_znode(const Reading& found, std::string_view path) const {
+  const auto now = found.counts.find(path), seen = counts_.find(path);
+  return now != found.counts.end() && seen != counts_.end() && now->second.czxid == seen->second.czxid;
+}
+
+bool ZkContinuity::has_own_cluster(const Reading& found) const {
+  const std::string id = found.cluster_id.value_or(cluster_id_);
+  return id == cluster_id_ || (id.empty() && is_same_znode(found, zkpath::kBrokerIds));
+}
+
 Fallible<void> ZkContinuity::check_cluster(const Reading& found) const {
   if (!found.complete) return failure("ZooKeeper rejects the reads that identify the cluster; its log has the reason");
-  if (found.cluster_id.value_or(cluster_id_) != cluster_id_)
-    return std::unexpected(wrong_cluster_in_zookeeper(*found.cluster_id, cluster_id_));
+  if (!has_own_cluster(found)) return std::unexpected(wrong_cluster_in_zookeeper(*found.cluster_id, cluster_id_));
 
   // A cluster that was built again under its old id has only new znodes, of which none counts as older. One new znode
   // is only an operator's repair.
   const auto is_new = [&](std::string_view path) {
-    const auto now = found.counts.find(path), seen = counts_.find(path);
-    return now != found.counts.end() && seen != counts_.end() && now->second.czxid != seen->second.czxid;
+    return found.counts.contains(path) && counts_.contains(path) && !is_same_znode(found, path);
   };
   if (is_new(zkpath::kClusterId) && is_new(zkpath::kBrokerIds))
     return std::unexpected(wrong_cluster_in_zookeeper({}, cluster_id_));

@@ -1,5 +1,5 @@
 // ZkContinuity decides whether a ZooKeeper server continues the data that this broker has seen: it has the same cluster
-// id, and it is not older.
+// id, and it is not older. If only /cluster/id is gone, the znode /brokers/ids identifies the cluster instead.
 //
 // A zxid cannot show that, because an election or a restore raises it. The broker therefore compares counters of
 // Kafka's own changes. Each new topic, assignment, setting, ACL, token, registration, controller and block of producer
@@ -63,6 +63,8 @@ class ZkContinuity {
   };
   enum class Watches : uint8_t { kNone, kSet };
   void read(Watches watches, std::move_only_function<void(Reading)> done);
+  bool is_same_znode(const Reading& found, std::string_view path) const;
+  bool has_own_cluster(const Reading& found) const;
   Fallible<void> check_cluster(const Reading& found) const;
   Fallible<void> check_counts(const Reading& found) const;
 
@@ -71,7 +73,8 @@ class ZkContinuity {
   std::string cluster_id_;  // the first one that was seen
   Counts counts_;
   int refreshes_in_flight_ = 0;
-  Zxid refreshed_at_ = 0;  // the counts include all changes up to this zxid
+  bool lacks_cluster_id_ = false;  // at the last refresh
+  Zxid refreshed_at_ = 0;          // the counts include all changes up to this zxid
 };
 
 }  // namespace kz::broker

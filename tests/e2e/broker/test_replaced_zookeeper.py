@@ -1,6 +1,7 @@
 """A running broker uses only a ZooKeeper that continues the data which it has seen. The simulator covers more kinds of
 data and of changes."""
 
+import re
 import shutil
 import signal
 
@@ -113,6 +114,26 @@ def test_a_znode_that_an_operator_has_deleted_is_no_sign_of_older_data(kz, tmp_p
         broker.process.kill(signal.SIGCONT)
         zookeeper.start()
         wait_for_line(cluster, "with the existing session")
+    finally:
+        cluster.close()
+
+
+def test_a_broker_keeps_working_without_the_cluster_id_and_names_the_repair(kz, tmp_path, zookeeper):
+    cluster = start_broker(kz, tmp_path, zookeeper)
+    (broker,) = cluster.brokers
+    try:
+        kzlib.run(kz, "zk-cli", "-server", zookeeper.address, "delete", "/cluster/id", check=0)
+        zookeeper.stop()
+        zookeeper.start()
+        wait_for_line(cluster, "with the existing session")
+        cluster.create_topic("t", 1, 1)
+
+        wait_for_line(cluster, "The znode /cluster/id is missing")
+        repair = re.search("`(create /cluster/id .*?)`", broker.process.output())[1]
+        kzlib.run(kz, "zk-cli", "-server", zookeeper.address, input=repair + "\n", check=0)
+        broker.stop()
+        broker.start()
+        cluster.create_topic("u", 1, 1)
     finally:
         cluster.close()
 

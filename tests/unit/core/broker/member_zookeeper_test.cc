@@ -28,6 +28,25 @@ TEST_CASE("admin requests report that ZooKeeper has lost its data") {
   CHECK(text(elections.replica_election_results[0].partition_result.at(0).error_message).starts_with(lost));
 }
 
+TEST_CASE("a broker registers again without /cluster/id, unless /brokers/ids is new too") {
+  for (const bool rebuilt : {false, true}) {
+    Node n;
+    FakeZkSession other_client(n.zk);
+    const auto succeeds = [](const ZkResult& r) { REQUIRE(r.ok()); };
+    other_client.remove(zkpath::kClusterId, -1, succeeds);
+    n.data.reactor.run();
+    if (rebuilt) {
+      const std::vector<ZkOp> ops{ZkOp::remove(zkpath::broker(DataFixture::kSelf), -1),
+                                  ZkOp::remove(zkpath::kBrokerIds, -1), ZkOp::create(zkpath::kBrokerIds, "")};
+      other_client.multi(ops, succeeds);
+      n.data.reactor.run();
+    }
+    n.session->expire();
+    n.data.reactor.run();
+    CHECK(n.member->registered() == !rebuilt);
+  }
+}
+
 TEST_CASE("ElectLeaders reports NOT_CONTROLLER for each partition if its response has no other place for it") {
   Node n;
   n.create("t");
