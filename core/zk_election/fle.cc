@@ -75,8 +75,8 @@ bool FastLeaderElection::has_quorum(const std::map<ServerId, ReceivedVote>& vote
   return !joint || !next_config_ || next_config_->version <= config_.version || next_config_->is_quorum(supporters);
 }
 
-bool FastLeaderElection::pair_with_oracle() const {
-  return options_.oracle && config_.pair() && config_.is_voter(options_.self) &&
+bool FastLeaderElection::in_pair() const {
+  return config_.pair() && config_.is_voter(options_.self) &&
          (!next_config_ || next_config_->version <= config_.version || next_config_->pair());
 }
 
@@ -248,8 +248,9 @@ void FastLeaderElection::on_established_peer(ServerId from, const Notification& 
   if (has_quorum(out_of_round_, vote, joint) && leader_confirmed(out_of_round_, n.vote)) {
     round_ = n.vote.election_epoch;
     finish(n.vote, out);
-  } else if (pair_with_oracle() && n.state == ServerState::kLeading && n.vote.leader == from) {
-    // The peer's oracle lets it lead alone. Following it restores a real quorum.
+  } else if (in_pair() && config_.is_voter(from) && n.state == ServerState::kLeading && n.vote.leader == from) {
+    // No third voter could confirm this leader. It leads because of its oracle, or with a server that only its own
+    // configuration still has. Following it makes a quorum of this configuration.
     round_ = n.vote.election_epoch;
     finish(n.vote, out);
   }

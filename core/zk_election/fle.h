@@ -95,7 +95,8 @@ class FastLeaderElection {
   Vote initial_vote() const;
   // With `joint`, a quorum of the proposed configuration is required as well.
   bool has_quorum(const std::map<ServerId, ReceivedVote>& votes, const ReceivedVote& vote, bool joint = true) const;
-  bool pair_with_oracle() const;
+  bool in_pair() const;  // whether this server is one of two voters
+  bool pair_with_oracle() const { return options_.oracle && in_pair(); }
   bool leader_confirmed(const std::map<ServerId, ReceivedVote>& votes, const Vote& vote) const;
   bool all_voters_responded() const;
   Notification own_notification() const;

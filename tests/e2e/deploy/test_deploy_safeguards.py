@@ -328,6 +328,17 @@ def test_a_dynamic_setting_that_the_broker_does_not_reveal_blocks_a_change(kz, t
         assert "so the change would have no effect" in output(cluster.deploy("plan", check=1))
 
 
+def test_a_zookeeper_follower_is_removed_from_three(kz, tmp_path):
+    with contextlib.closing(PseudoCluster(kz, tmp_path, 3)) as cluster:
+        cluster.deploy("apply")
+        cluster.create_topic("t")
+        follower = re.search(r"^(\S+) +zookeeper .*follower", cluster.deploy("status").stdout, re.M)[1]
+        cluster.deploy("remove", follower, "--role", "zookeeper", "--yes", "--accept-outage")
+        modes = re.findall(r"^\S+ +zookeeper .*(follower|leader)", cluster.deploy("status").stdout, re.M)
+        assert sorted(modes) == ["follower", "leader"]
+        cluster.create_topic("u")
+
+
 def test_a_host_that_cannot_be_locked_is_removed_and_an_earlier_backup_is_restored(kz, tmp_path):
     with contextlib.closing(PseudoCluster(kz, tmp_path, 1)) as cluster:
         cluster.add_host(2, zookeeper=False)

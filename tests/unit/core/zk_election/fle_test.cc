@@ -352,6 +352,21 @@ TEST_CASE("one of two servers leads if the oracle reports the other as down") {
   }
 }
 
+TEST_CASE("one of two voters follows the other, which may lead with a server that is being removed") {
+  for (const int voters : {2, 3}) {
+    ElectionOptions o;
+    o.self = 1;
+    FastLeaderElection fle(o, ensemble(voters));
+    ElectionEffects out;
+    fle.start_election(0x100000001, 1, TimePoint{}, out);
+    Notification n;
+    n.state = ServerState::kLeading;
+    n.vote = {2, 0x100000001, 7, 2};
+    fle.on_notification(2, n, TimePoint{}, out);
+    CHECK(fle.state() == (voters == 2 ? ServerState::kFollowing : ServerState::kLooking));
+  }
+}
+
 TEST_CASE("random elections agree on the server with the best vote") {
   for (uint64_t seed = 1; seed <= 400; ++seed) {
     Rng rng(seed);
