@@ -180,6 +180,14 @@ void FetchOperation::update_follower_state() {
     // If the follower has caught up, the controller is asked to add it to the ISR.
     if (progress->expansion && isr_ != nullptr) isr_->enqueue(std::move(*progress->expansion));
   }
+
+  // The follower confirms the leadership with its next requests, so this one must not wait, or leave the entry idle.
+  for (Slot& slot : slots_) {
+    if (!slot.partition || slot.result.read_epoch < 0 || !slot.partition->awaits_fetch_of(options_.replica_id))
+      continue;
+    slot.follower_current = false;
+    must_respond_ = true;
+  }
 }
 
 std::optional<BrokerId> FetchOperation::preferred_read_replica(const Slot& slot) const {

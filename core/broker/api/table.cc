@@ -7,6 +7,7 @@
 #include "core/base/log.h"
 #include "core/broker/api/authorize/access.h"
 #include "core/broker/api/authorize/authorize.h"
+#include "core/broker/api/confirm_coordinator.h"
 #include "core/broker/api/handlers.h"
 #include "core/broker/metrics/request_times.h"
 #include "core/kafka/decode_request.h"
@@ -56,6 +57,22 @@ void wait_for_memory(std::shared_ptr<WaitingRequest> request, Duration waited = 
 }
 
 template <class Request>
+void handle_authorized(const Services& services, RequestContext& context, Request& request) {
+  if constexpr (requires(CoordinatorsInDoubt& out) { add_coordinators(request, out); }) {
+    CoordinatorsInDoubt in_doubt(services.broker, context);
+    add_coordinators(request, in_doubt);
+    if (!in_doubt.empty()) {
+      auto resume = [&services, waiting = std::move(request)](RequestContext& later, bool confirmed) mutable {
+        if (confirmed) return handle(services, later, std::move(waiting));
+        later.respond(unconfirmed_response(waiting, later.version()));
+      };
+      return std::move(in_doubt).confirm(context.respond_later(), std::move(resume));
+    }
+  }
+  handle(services, context, std::move(request));
+}
+
+template <class Request>
 Status decode_and_handle(const Services& services, RequestContext& context, Reader& body) {
   const MemoryBudget& budget = services.broker.resources().requests(context.session().traffic_class());
   // Only Produce shares the frame's memory. Otherwise a few retained bytes would keep the whole frame alive.
@@ -81,7 +98,7 @@ Status decode_and_handle(const Services& services, RequestContext& context, Read
     if (context.version() >= Request::kReplicaStateSince) request.replica_id = request.replica_state.replica_id;
   }
   if (!services.broker.security().authorizer() || authorize(Access(services.broker, context), request)) {
-    handle(services, context, std::move(request));
+    handle_authorized(services, context, request);
   }
   return {};
 }

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "core/broker/api/confirm_coordinator.h"
 #include "core/broker/api/table.h"
 #include "core/broker/replica/fetcher_index.h"
 #include "core/jmx/mbean.h"
@@ -133,6 +134,9 @@ BrokerMetrics collect_metrics(Broker& broker, ClusterMember& member, TimePoint n
   // Consumer lag needs the end offset of each partition with a committed offset. Those that this broker leads are read
   // here; missing_end_offsets() lists the others.
   out.groups = member.groups().metrics();
+  std::erase_if(out.groups, [&](const auto& group) {
+    return may_be_deposed(broker, kafka::kOffsetsTopic, member.groups().partition_of(group.id), now);
+  });
   for (const auto& group : out.groups) {
     for (const auto& [tp, offset] : group.committed) {
       if (out.ends.contains(tp)) continue;

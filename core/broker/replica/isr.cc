@@ -17,6 +17,11 @@ void Isr::Follower::detach_session() {
   session.reset();
 }
 
+// The time of the session does not count, because a session goes on after the follower has dropped this partition.
+bool Isr::Follower::is_silent(TimePoint now, Duration lag_max) const {
+  return !grace_pending && now - std::max(last_fetch, grace_began) > lag_max;
+}
+
 void Isr::on_append() {
   for (Follower& f : followers_) f.detach_session();
 }
@@ -83,6 +88,7 @@ std::optional<Isr::FetchUpdate> Isr::on_fetch(BrokerId follower, Offset offset, 
   const bool moved = std::exchange(f->log_start, log_start) != log_start;
   f->leader_end_at_fetch = leader_end;
   f->last_fetch = now;
+  f->confirmed_round = std::exchange(f->round_at_fetch, round_);
   return FetchUpdate{moved};
 }
 
@@ -126,6 +132,21 @@ std::vector<FollowerPosition> Isr::positions(bool in_sync_only) const {
   return out;
 }
 
+bool Isr::is_confirmed(uint64_t round) const {
+  return std::ranges::all_of(followers_,
+                             [&](const Follower& f) { return f.confirmed_round >= round || !in_maximal_isr(f.id); });
+}
+
+bool Isr::owes_confirmation(BrokerId follower) const {
+  const auto f = std::ranges::find(followers_, follower, &Follower::id);
+  return f != followers_.end() && f->confirmed_round < round_ && in_maximal_isr(follower);
+}
+
+bool Isr::has_silent_follower(TimePoint now, Duration lag_max) const {
+  return std::ranges::any_of(followers_,
+                             [&](const Follower& f) { return f.is_silent(now, lag_max) && in_maximal_isr(f.id); });
+}
+
 std::optional<std::vector<BrokerId>> Isr::expand(BrokerId follower, Offset high_watermark, Offset epoch_start) {
   if (pending_ || in_maximal_isr(follower)) return std::nullopt;
   const auto f = std::ranges::find(followers_, follower, &Follower::id);
@@ -143,12 +164,16 @@ std::optional<std::vector<BrokerId>> Isr::expand(BrokerId follower, Offset high_
 std::optional<std::vector<BrokerId>> Isr::shrink(Offset leader_end, TimePoint now, Duration lag_max) {
   // The lag timer of the followers that were in the ISR when this leader epoch began starts now.
   for (Follower& f : followers_) {
-    if (std::exchange(f.grace_pending, false)) f.caught_up = now;
+    if (std::exchange(f.grace_pending, false)) f.caught_up = f.grace_began = now;
   }
 
   if (pending_ || committed_.size() < 2) return std::nullopt;
   std::vector<BrokerId> remaining = committed_;
   std::erase_if(remaining, [&](BrokerId id) { return id != self_ && !is_caught_up(id, leader_end, now, lag_max); });
+  // On an idle partition, such a follower would stay in the ISR and fail every confirmation.
+  for (const Follower& f : followers_) {
+    if (f.confirmed_round < round_ && f.is_silent(now, lag_max)) std::erase(remaining, f.id);
+  }
   if (remaining.size() == committed_.size()) return std::nullopt;
   pending_ = std::move(remaining);
   return pending_;

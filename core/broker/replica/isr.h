@@ -5,6 +5,7 @@
 // Not thread-safe. The owning Partition holds the lock and passes in the time.
 #pragma once
 #include <atomic>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -60,9 +61,20 @@ class Isr {
   // Returns the positions of all followers, or only of those in the committed ISR.
   std::vector<FollowerPosition> positions(bool in_sync_only) const;
 
+  // A follower confirms a round with its second fetch after the round began. The first one may have been under way, but
+  // the second one was sent later, so the follower still followed this leader. Returns the number of the new round.
+  uint64_t begin_confirmation() { return ++round_; }
+  // Whether every follower in the maximal ISR has confirmed `round`.
+  bool is_confirmed(uint64_t round) const;
+  // Whether `follower` is in the maximal ISR and has not confirmed the latest round.
+  bool owes_confirmation(BrokerId follower) const;
+  // Whether a follower in the maximal ISR has not reported its position within lag_max.
+  bool has_silent_follower(TimePoint now, Duration lag_max) const;
+
   // Each of these returns the ISR to propose to the controller, or nullopt. A proposal stays pending until commit() or
   // abort_pending(). expand() adds `follower` if it has reached both the high watermark and the start offset of the
-  // leader epoch. shrink() removes the followers that have not caught up within lag_max, and former replicas.
+  // leader epoch. shrink() removes the followers that have not caught up within lag_max, silent ones that owe a
+  // confirmation, and former replicas.
   std::optional<std::vector<BrokerId>> expand(BrokerId follower, Offset high_watermark, Offset epoch_start);
   std::optional<std::vector<BrokerId>> shrink(Offset leader_end, TimePoint now, Duration lag_max);
   // The pending ISR, if any.
@@ -78,14 +90,19 @@ class Isr {
   struct Follower : FollowerPosition {
     Offset leader_end_at_fetch = -1;
     TimePoint last_fetch;
+    TimePoint grace_began;
     LastFetchTime session;  // set while the follower is at the log end offset
     std::optional<TimePoint> last_caught_up() const;
     void detach_session();
     bool grace_pending = false;  // in the ISR at the start of this epoch; the next shrink() starts its lag timer
+    uint64_t round_at_fetch = 0;
+    uint64_t confirmed_round = 0;
+    bool is_silent(TimePoint now, Duration lag_max) const;
   };
   bool is_caught_up(const Follower& f, Offset leader_end, TimePoint now, Duration lag_max) const;
 
   BrokerId self_ = -1;
+  uint64_t round_ = 0;
   std::vector<Follower> followers_;
   std::vector<BrokerId> committed_;
   std::optional<std::vector<BrokerId>> pending_;

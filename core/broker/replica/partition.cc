@@ -6,6 +6,7 @@
 #include "core/base/check.h"
 #include "core/base/planted_bugs.h"
 #include "core/broker/replica/replication_quota.h"
+#include "core/kafka/internal_topics.h"
 #include "core/kafka/message/list_offsets.h"
 
 namespace kz::broker {
@@ -332,10 +333,11 @@ KafkaResult<FollowerProgress> Partition::follower_fetched(LeaderEpoch read_epoch
     s.advance_time(now);
     // The session keeps a follower caught up until the next append, so it applies only at the current log end offset.
     const Offset end = log_->log_end_offset();
+    const bool confirms = s.followers.owes_confirmation(follower);
     const auto update = s.followers.on_fetch(follower, offset, log_start, fetch.leader_end.value_or(end), now,
                                              offset >= end ? fetch.session : nullptr);
     if (!update) return std::unexpected(ErrorCode::kUnknownLeaderEpoch);
-    if (update->start_moved) wake_log_start_waiters(s);
+    if (update->start_moved || confirms) wake_log_start_waiters(s);
     // A broker that has lost its ZooKeeper session may go on fetching. It cannot join the ISR, so the high watermark
     // must not wait for it either. Source: Partition.isReplicaIsrEligible @ 3.9.1.
     if (!fetch.alive && !s.followers.in_maximal_isr(follower)) s.followers.reset_follower(follower);
@@ -358,6 +360,22 @@ KafkaResult<FollowerProgress> Partition::follower_fetched(LeaderEpoch read_epoch
   });
 }
 
+Partition::Confirmation Partition::begin_confirmation() {
+  has_begun_confirmation_ = true;
+  return guarded_.with([](Inner& s) {
+    const Confirmation begun{s.leader_epoch, s.followers.begin_confirmation()};
+    s.follower_listeners.notify(0);
+    return begun;
+  });
+}
+
+KafkaResult<bool> Partition::is_confirmed(const Confirmation& confirmation) const {
+  return guarded_.with([&](const Inner& s) -> KafkaResult<bool> {
+    if (!s.has_led_since(confirmation.epoch)) return std::unexpected(ErrorCode::kNotLeaderOrFollower);
+    return s.followers.is_confirmed(confirmation.round);
+  });
+}
+
 void Partition::broker_left(BrokerId id) {
   guarded_.with([&](Inner& s) {
     if (!s.is_leader) return;
@@ -375,6 +393,8 @@ std::optional<IsrChange> Partition::maybe_shrink_isr(TimePoint now) {
     // A follower outside the ISR that has stopped fetching holds back the high watermark only until its time runs out.
     s.advance_time(now);
     advance_high_watermark(s);
+    // has_silent_follower() needs a report from each follower, also while the partition is idle.
+    if (kafka::is_internal_topic(tp_.topic)) s.follower_listeners.notify(PartitionListener::kOffsetsOnly);
 
     if (!s.is_leader || !s.followers.shrink(log_->log_end_offset(), now, lag_max_)) return std::nullopt;
     return make_isr_change(s);

@@ -171,6 +171,26 @@ class Partition : public std::enable_shared_from_this<Partition> {
   // As a follower in `epoch`: adopts the leader's high watermark, up to the local log end offset.
   void follow_high_watermark(LeaderEpoch epoch, Offset leader_high_watermark);
 
+  // ---- confirmation of the leadership by the ISR; see core/broker/api/confirm_coordinator.h
+
+  struct Confirmation {
+    LeaderEpoch epoch = -1;
+    uint64_t round = 0;
+  };
+  // Makes the in-sync followers fetch again at once.
+  Confirmation begin_confirmation();
+  // Returns true when all of them have followed this broker after the confirmation began. An error ends the wait.
+  KafkaResult<bool> is_confirmed(const Confirmation& confirmation) const;
+  // Whether a confirmation waits for another fetch of `follower`.
+  bool awaits_fetch_of(BrokerId follower) const {
+    return has_begun_confirmation_ &&
+           guarded_.with([&](const Inner& s) { return s.followers.owes_confirmation(follower); });
+  }
+  // For an internal topic: whether an in-sync follower has not fetched within replica.lag.time.max.ms.
+  bool has_silent_follower(TimePoint now) const {
+    return guarded_.with([&](const Inner& s) { return s.followers.has_silent_follower(now, lag_max_); });
+  }
+
   // Never waits for the disk.
   PartitionRead read(const PartitionReadRequest& request) const;
   // Starts loading the records of a read that returned needs_prefetch. The listeners are notified afterwards.
@@ -195,7 +215,8 @@ class Partition : public std::enable_shared_from_this<Partition> {
   void subscribe(PartitionListener& listener, bool follower);
   void unsubscribe(PartitionListener& listener);
   // Wakes `waiter` when the high watermark reaches `offset`, and after changes of the leadership or the ISR.
-  // With kFollowerLogStart as the offset, it is woken when a follower's log start offset changes instead.
+  // With kFollowerLogStart as the offset, it is woken when a follower's log start offset changes or a
+  // follower confirms the leadership instead.
   static constexpr Offset kFollowerLogStart = INT64_MAX;
   void add_waiter(Offset offset, std::shared_ptr<DelayedOperation> waiter);
   void remove_waiter(Offset offset, const DelayedOperation* waiter);
@@ -261,6 +282,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   const Duration lag_max_;
   const std::shared_ptr<TopicStats> traffic_;
   std::atomic<bool> controller_sends_id_{true};
+  std::atomic<bool> has_begun_confirmation_{false};  // spares the fetches of other partitions the lock
   std::atomic<bool> throttled_as_leader_{false};
   std::atomic<bool> throttled_as_follower_{false};
   Guarded<Inner> guarded_;

@@ -117,3 +117,43 @@ TEST_CASE("isr: a follower holds back the high watermark until its removal is co
   isr.commit({0});
   CHECK(isr.replicated_offset(5, second(11), kLag) == 5);
 }
+
+TEST_CASE("isr: each member confirms a round with its second fetch") {
+  Isr isr = three({0, 1});
+  isr.on_fetch(1, 10, 0, 10, second(1));
+  const uint64_t first = isr.begin_confirmation();
+  CHECK_FALSE(isr.owes_confirmation(2));
+  isr.on_fetch(1, 10, 0, 10, second(2));  // may have been sent before the round
+  CHECK_FALSE(isr.is_confirmed(first));
+
+  const uint64_t next = isr.begin_confirmation();
+  isr.on_fetch(1, 10, 0, 10, second(2));
+  CHECK(isr.is_confirmed(first));
+  CHECK_FALSE(isr.is_confirmed(next));
+  CHECK(isr.owes_confirmation(1));
+  isr.on_fetch(1, 10, 0, 10, second(2));
+  CHECK(isr.is_confirmed(next));
+  CHECK_FALSE(isr.owes_confirmation(1));
+
+  Isr alone = three({0});
+  CHECK(alone.is_confirmed(alone.begin_confirmation()));
+}
+
+TEST_CASE("isr: a silent follower of an idle partition leaves once it owes a confirmation") {
+  Isr isr = three();
+  CHECK_FALSE(isr.has_silent_follower(second(100), kLag));
+  CHECK_FALSE(isr.shrink(10, second(100), kLag));
+  isr.on_fetch(1, 10, 0, 10, second(101));
+  isr.on_fetch(2, 10, 0, 10, second(101), std::make_shared<std::atomic<TimePoint>>(second(112)));
+  CHECK_FALSE(isr.has_silent_follower(second(111), kLag));
+  isr.on_fetch(1, 10, 0, 10, second(112));
+  CHECK(isr.has_silent_follower(second(112), kLag));  // its session may no longer have the partition
+  CHECK_FALSE(isr.shrink(10, second(112), kLag));
+
+  const uint64_t round = isr.begin_confirmation();
+  for (int i = 0; i < 2; ++i) isr.on_fetch(1, 10, 0, 10, second(112));
+  CHECK(isr.shrink(10, second(112), kLag) == Ids{0, 1});
+  CHECK_FALSE(isr.is_confirmed(round));  // a deposed leader gets no further
+  isr.commit({0, 1});
+  CHECK(isr.is_confirmed(round));
+}
