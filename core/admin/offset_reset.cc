@@ -59,7 +59,7 @@ class OffsetResolver {
 
   // Returns the offsets in the order of `partitions`, with -1 where no record matches.
   Task<AdminResult<GroupOffsets>> offsets_at(std::vector<TopicPartition> partitions, int64_t timestamp) {
-    ListOffsetsOptions lookup{partitions, timestamp, options_.metadata};
+    ListOffsetsOptions lookup{partitions, timestamp, options_.metadata, options_.read_committed};
     const auto found = co_await list_offsets(client_, std::move(lookup));
     GroupOffsets out;
     for (const TopicPartition& tp : partitions) {

@@ -72,7 +72,8 @@ struct ResolveOffsetsOptions {
   BrokerId coordinator = client::kNoNode;  // optional
   std::vector<TopicPartition> partitions{};
   ResetTarget target{};
-  Topics metadata{};  // optional; recent metadata saves requests
+  Topics metadata{};            // optional; recent metadata saves requests
+  bool read_committed = false;  // the log ends at the last stable offset
 };
 // Computes the new offsets of one group without checking whether it has members.
 Task<AdminResult<GroupReset>> resolve_offsets(Client& client, ResolveOffsetsOptions options);

@@ -68,7 +68,7 @@ std::expected<std::unique_ptr<AdminSession>, ToolError> AdminSession::open(const
 }
 
 AdminSession::AdminSession(const ClientConfig& config, client::KafkaClientConfig client)
-    : session_(connector_options(config), std::move(client), [this](PeerProblem problem) {
+    : config_(config), session_(connector_options(config), std::move(client), [this](PeerProblem problem) {
         peer_problem_ = problem;
         if (admin_) admin_->calls().abort_calls(std::move(problem.rejection));
       }) {

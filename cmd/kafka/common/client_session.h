@@ -70,6 +70,8 @@ class AdminSession {
   admin::Client& client() { return *admin_; }
   ToolRuntime& runtime() { return session_.runtime(); }
 
+  // The client's properties, including those of its file that are meant for a consumer.
+  const ClientConfig& config() const { return config_; }
   // The brokers listed in the most recent metadata.
   std::map<BrokerId, client::ClusterNode> brokers();
   // Overrides default.api.timeout.ms, which limits each request including its retries. Does nothing after --timeout.
@@ -80,6 +82,7 @@ class AdminSession {
  private:
   AdminSession(const ClientConfig& config, client::KafkaClientConfig client);
 
+  const ClientConfig config_;
   PeerProblem peer_problem_;              // accessed on the reactor only
   std::unique_ptr<admin::Client> admin_;  // accessed on the reactor only
   ClientSession session_;

@@ -125,16 +125,17 @@ Done check_listed_inputs(const admin::GroupOffsets& listed, const std::vector<To
   return std::unexpected(illegal_argument("The reset plan has no offset for " + missing.begin()->text()));
 }
 
+// Apache's tool finds the offsets with a consumer that has the properties of --config-file.
+std::string consumer_property(ClientConfig config, const std::string& key, const char* fallback) {
+  config.set_default(key, fallback);
+  return std::string(trim(config.take(key)));
+}
+
 // Apache's tool shifts a partition without a committed offset from where auto.offset.reset puts its consumer. With any
 // value but "latest", such a partition is an error here, because the log end would skip all of its records.
-admin::ResetTarget::Kind shift_kind(const Parsed& options) {
+admin::ResetTarget::Kind shift_kind(const ClientConfig& config) {
   using Kind = admin::ResetTarget::Kind;
-  ClientConfig file(ClientKind::kAdmin);
-  if (!options.has("config-file") || !file.load(options.get("config-file"))) return Kind::kShiftOrFromEnd;
-
-  file.set_default("auto.offset.reset", "latest");
-  const std::string policy = file.take("auto.offset.reset");
-  return trim(policy) == "latest" ? Kind::kShiftOrFromEnd : Kind::kShift;
+  return consumer_property(config, "auto.offset.reset", "latest") == "latest" ? Kind::kShiftOrFromEnd : Kind::kShift;
 }
 
 class StreamsReset {
@@ -259,7 +260,8 @@ class StreamsReset {
     using Kind = admin::ResetTarget::Kind;
     if (options_.has("to-latest")) return admin::ResetTarget{Kind::kLatest};
     if (options_.has("to-offset")) return admin::ResetTarget{Kind::kOffset, options_.number("to-offset")};
-    if (options_.has("shift-by")) return admin::ResetTarget{shift_kind(options_), options_.number("shift-by")};
+    if (options_.has("shift-by"))
+      return admin::ResetTarget{shift_kind(tool_.session.config()), options_.number("shift-by")};
     if (options_.has("to-datetime") || options_.has("by-duration")) {
       KZ_TRY(const int64_t timestamp, reset_time(options_));
       return admin::ResetTarget{Kind::kTimestamp, timestamp};
@@ -274,10 +276,18 @@ class StreamsReset {
   // Computes the new offsets and prints a notice for each one that was adjusted.
   std::expected<admin::GroupOffsets, ToolError> resolve(const std::vector<TopicPartition>& partitions,
                                                         admin::ResetTarget target) {
-    KZ_TRY(auto reset,
-           tool_.session.run(
-               admin::resolve_offsets,
-               {.group = group_, .partitions = partitions, .target = std::move(target), .metadata = metadata_}));
+    const std::string isolation = consumer_property(tool_.session.config(), "isolation.level", "read_uncommitted");
+    if (isolation != "read_committed" && isolation != "read_uncommitted") {
+      return std::unexpected(ToolError("org.apache.kafka.common.config.ConfigException",
+                                       "Invalid value " + isolation +
+                                           " for configuration isolation.level: String must be one of: "
+                                           "read_committed, read_uncommitted"));
+    }
+    KZ_TRY(auto reset, tool_.session.run(admin::resolve_offsets, {.group = group_,
+                                                                  .partitions = partitions,
+                                                                  .target = std::move(target),
+                                                                  .metadata = metadata_,
+                                                                  .read_committed = isolation == "read_committed"}));
     for (const TopicPartition& tp : reset.without_record) {
       out_.line(
           fmt::format("Partition {} from topic {} is empty, without a committed record. Falling back to latest "

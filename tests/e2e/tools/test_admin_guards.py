@@ -8,6 +8,7 @@ import confluent_kafka
 import pytest
 
 import kzlib
+from kzlib.kafka import transactions
 from kzlib.kafka.cluster import Cluster
 from kzlib.tools.faulty_dev import FaultyDev
 from kzlib.zookeeper import zklib
@@ -49,6 +50,25 @@ def test_a_streams_shift_does_not_start_at_the_end_against_the_config_file(dev, 
     assert "no current committed offset" in dev.tool(*reset, "--shift-by", "1", check=1).stderr
     dev.tool(*reset, "--to-earliest", check=0)
     assert "Offset: 1\n" in dev.tool(*reset, "--shift-by", "1", check=0).stdout
+
+
+def test_a_streams_reset_stops_at_an_open_transaction_with_read_committed(dev, topic):
+    dev.create_topic(topic)
+    dev.tool("produce", topic, input="a\nb\n", check=0)
+    producer = transactions.producer(dev.bootstrap, topic)
+    producer.begin_transaction()
+    producer.produce(topic, "open")
+    assert producer.flush(kzlib.LIMIT) == 0
+
+    def reset(level, *target, check=0):
+        options = "--application-id", topic, "--input-topics", topic, "--config-file", "/dev/stdin", *target
+        return dev.tool("streams-application-reset", *options, input=f"isolation.level={level}\n", check=check)
+
+    assert "Offset: 3\n" in reset("read_uncommitted", "--to-latest").stdout
+    for target in ["--to-latest"], ["--to-offset", 3], ["--to-datetime", "2200-01-01T00:00:00.000"]:
+        assert "Offset: 2\n" in reset("read_committed", *target).stdout
+    assert "Invalid value committed" in reset("committed", "--to-latest", check=1).stderr
+    producer.abort_transaction(kzlib.LIMIT)
 
 
 def test_if_not_exists_succeeds_after_a_lost_response(faulty, topic):
