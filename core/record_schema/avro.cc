@@ -14,7 +14,7 @@ class AvroCodec final : public Codec {
  public:
   explicit AvroCodec(std::unique_ptr<AvroSchema> schema) : schema_(std::move(schema)) {}
   SchemaType type() const override { return SchemaType::kAvro; }
-  bool is_branch(const std::string& name) const override { return schema_->is_branch(name); }
+  void mark_branches(Json& value) const override { mark_avro_branches(schema_->root(), value); }
 
   Fallible<std::string> decode(std::string_view data, const MessageIndexes&) const override {
     if (!omits_length()) return decode_avro(schema_->root(), data);

@@ -189,4 +189,25 @@ class AvroDecoder {
 
 Fallible<std::string> decode_avro(const AvroType& type, std::string_view data) { return AvroDecoder(data).run(type); }
 
+void mark_avro_branches(const AvroType& type, Json& value) {
+  using enum AvroType::Kind;
+  if (value.items.empty()) return;
+  if (type.kind == kRecord && type.fields.size() == value.items.size()) {
+    for (size_t i = 0; i < type.fields.size(); ++i) mark_avro_branches(*type.fields[i].type, value.items[i]);
+  } else if (type.kind == kArray || type.kind == kMap) {
+    for (Json& item : value.items) mark_avro_branches(*type.children[0], item);
+  } else if (type.kind == kUnion) {
+    // The decoder names the branch whenever the value's first member could be taken for such a name.
+    const bool is_object = value.is(Json::Kind::kObject);
+    const auto named = std::ranges::find(type.children, value.items[0].name, &AvroType::name);
+    value.names_branch = is_object && named != type.children.end();
+    if (value.names_branch) return mark_avro_branches(**named, value.items[0]);
+
+    const auto only = std::ranges::find_if(type.children, [&](const AvroType* branch) {
+      return is_object ? takes_json_kind(*branch, '{') : branch->kind == kArray;
+    });
+    if (only != type.children.end()) mark_avro_branches(**only, value);
+  }
+}
+
 }  // namespace kz::schema

@@ -9,5 +9,7 @@
 namespace kz::schema {
 
 Fallible<std::string> decode_avro(const AvroType& type, std::string_view data);
+// Sets Json::names_branch in the parsed result of decode_avro(). A record or a map can have the same text.
+void mark_avro_branches(const AvroType& type, Json& value);
 
 }  // namespace kz::schema

@@ -81,7 +81,6 @@ AvroSchema::Parsed AvroSchema::parse_type(const Json& json, const std::string& s
       KZ_TRY(const AvroType* branch, parse_type(item, space));
       if (branch->kind == kUnion) return failure("a union must not contain a union");
       type.children.push_back(branch);
-      branches_.insert(branch->name);
     }
     return &type;
   }

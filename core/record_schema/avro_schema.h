@@ -5,7 +5,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <span>
 
 #include "core/base/failure.h"
@@ -62,8 +61,6 @@ class AvroSchema {
   // Each reference may use the types of those before it.
   static Fallible<std::unique_ptr<AvroSchema>> parse(std::string_view text, std::span<const NamedSchema> references);
   const AvroType& root() const { return *root_; }
-  // Whether any union has a branch of this name.
-  bool is_branch(const std::string& name) const { return branches_.contains(name); }
 
  private:
   using Parsed = Fallible<const AvroType*>;
@@ -75,7 +72,6 @@ class AvroSchema {
 
   std::deque<AvroType> types_;
   std::map<std::string, const AvroType*> named_;
-  std::set<std::string> branches_;
   const AvroType* root_ = nullptr;
 };
 

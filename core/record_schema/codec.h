@@ -11,6 +11,8 @@
 
 namespace kz::schema {
 
+struct Json;
+
 enum class SchemaType : uint8_t { kAvro, kProtobuf, kJson };
 // The registry's name for the type.
 constexpr std::string_view schema_type_name(SchemaType type) {
@@ -49,8 +51,8 @@ class Codec {
   }
   // The inverse of find_message(). Returns "" if there is no such message.
   virtual std::string message_name(const MessageIndexes&) const { return ""; }
-  // Whether decode() may write a value as {"NAME": value}, to name its branch of an Avro union.
-  virtual bool is_branch(const std::string&) const { return false; }
+  // Sets Json::names_branch in the parsed result of decode().
+  virtual void mark_branches(Json&) const {}
 };
 
 }  // namespace kz::schema

@@ -17,6 +17,7 @@ struct Json {
   std::string name{};         // if this is a member of an object
   std::string text{};         // a string without quotes and escapes, or another scalar as it was written
   std::vector<Json> items{};  // the elements or members, in order
+  bool names_branch = false;  // the object is {"BRANCH": value} of an Avro union; see Codec::mark_branches()
 
   // Applies kItemsMax, and allows the depth that a schema of kDepthMax needs.
   static Fallible<Json> parse(std::string_view text);

@@ -20,15 +20,12 @@ std::string_view take_field_name(std::string_view& rest) {
 }
 
 // Whether the value stands for its items: those of an array, or the one value of a union's branch.
-bool is_transparent(const Json& value, const Codec* codec) {
-  if (!value.is(Json::Kind::kObject)) return value.is(Json::Kind::kArray);
-  return codec != nullptr && value.items.size() == 1 && codec->is_branch(value.items[0].name);
-}
+bool is_transparent(const Json& value) { return value.is(Json::Kind::kArray) || value.names_branch; }
 
-void collect_members(const Json& value, std::string_view name, const Codec* codec, std::vector<const Json*>& found) {
+void collect_members(const Json& value, std::string_view name, std::vector<const Json*>& found) {
   if (const Json* member = value.find(name)) return found.push_back(member);
-  if (!is_transparent(value, codec)) return;
-  for (const Json& element : value.items) collect_members(element, name, codec, found);
+  if (!is_transparent(value)) return;
+  for (const Json& element : value.items) collect_members(element, name, found);
 }
 
 }  // namespace
@@ -37,6 +34,7 @@ const Json& RecordFields::root(bool of_key) {
   auto& [text, codec, json] = of_key ? key_ : value_;
   if (json) return *json;
   auto parsed = Json::parse(text.value_or("null"));
+  if (parsed && codec != nullptr) codec->mark_branches(*parsed);
   return json.emplace(parsed ? std::move(*parsed) : Json{Json::Kind::kString, {}, std::string(*text)});
 }
 
@@ -83,7 +81,7 @@ std::vector<const Json*> FieldPath::select(RecordFields& record) const {
     std::vector<const Json*> next;
     for (const Json* value : values) {
       if (const auto* name = std::get_if<std::string>(&step)) {
-        collect_members(*value, *name, record.codec(of_key_), next);
+        collect_members(*value, *name, next);
       } else if (value->is(Json::Kind::kArray) && std::get<size_t>(step) < value->items.size()) {
         next.push_back(&value->items[std::get<size_t>(step)]);
       }
@@ -124,9 +122,8 @@ Fallible<FieldCondition> FieldCondition::parse(std::string_view text) {
   return condition;
 }
 
-bool FieldCondition::matches(const Json& value, const Codec* codec) const {
-  if (is_transparent(value, codec))
-    return std::ranges::any_of(value.items, [&](const Json& v) { return matches(v, codec); });
+bool FieldCondition::matches(const Json& value) const {
+  if (is_transparent(value)) return std::ranges::any_of(value.items, [&](const Json& v) { return matches(v); });
   if (value.is(Json::Kind::kObject) || value.is(Json::Kind::kNull) != is_null_) return false;
   // Unlike std::string::find, memmem takes linear time.
   if (comparison_ == "~") return memmem(value.text.data(), value.text.size(), text_.data(), text_.size()) != nullptr;
@@ -138,10 +135,8 @@ bool FieldCondition::matches(const Json& value, const Codec* codec) const {
 
 bool FieldCondition::accepts(RecordFields& record) const {
   const std::vector<const Json*> values = path_.select(record);
-  const bool found =
-      values.empty()
-          ? is_null_ && comparison_.contains('=')
-          : std::ranges::any_of(values, [&](const Json* v) { return matches(*v, record.codec(path_.of_key())); });
+  const bool found = values.empty() ? is_null_ && comparison_.contains('=')
+                                    : std::ranges::any_of(values, [&](const Json* v) { return matches(*v); });
   return found != (comparison_ == "!=");
 }
 

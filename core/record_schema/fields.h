@@ -24,14 +24,12 @@ class RecordFields {
   RecordFields(std::optional<std::string_view> key, std::optional<std::string_view> value,
                const Codec* key_codec = nullptr, const Codec* value_codec = nullptr)
       : key_{key, key_codec}, value_{value, value_codec} {}
-  // The one that wrote the text, or null.
-  const Codec* codec(bool of_key) const { return (of_key ? key_ : value_).codec; }
   const Json& root(bool of_key);
 
  private:
   struct Part {
     std::optional<std::string_view> text;
-    const Codec* codec;
+    const Codec* codec;  // the one that wrote the text, or null
     std::optional<Json> json{};
   };
   Part key_, value_;
@@ -65,7 +63,7 @@ class FieldCondition {
   const FieldPath& path() const { return path_; }
 
  private:
-  bool matches(const Json& value, const Codec* codec) const;
+  bool matches(const Json& value) const;
 
   FieldPath path_;
   std::string_view comparison_;  // a static string

@@ -36,7 +36,7 @@ class GuardedCodec final : public Codec {
     return call_guarded([&] { return codec_->find_message(name); });
   }
   std::string message_name(const MessageIndexes& message) const override { return codec_->message_name(message); }
-  bool is_branch(const std::string& name) const override { return codec_->is_branch(name); }
+  void mark_branches(Json& value) const override { codec_->mark_branches(value); }
 
  private:
   std::unique_ptr<Codec> codec_;

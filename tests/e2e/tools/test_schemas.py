@@ -258,6 +258,23 @@ def test_a_path_may_leave_out_the_branch_of_a_union(dev, topic, tmp_path):
     assert consume(dev, topic, "--value-schema", schema, "--fields", "event.order") == ["A", "A"]
 
 
+def test_a_record_or_a_map_is_not_taken_for_a_union(dev, topic, tmp_path):
+    fields = {
+        "event": [record_of("Paid"), record_of("Refunded")],
+        "last": {"type": "record", "name": "Last", "fields": [{"name": "Paid", "type": "Paid"}]},
+        "byName": {"type": "map", "values": "Paid"},
+        "optional": ["null", {"type": "array", "items": ["Paid", "Refunded"]}],
+    }
+    fields = [{"name": name, "type": kind} for name, kind in fields.items()]
+    (schema := tmp_path / "value.avsc").write_text(json.dumps({"type": "record", "name": "R", "fields": fields}))
+    paid = {"Paid": {"order": "A"}}
+    dev.create_topic(topic)
+    value = json.dumps({"event": paid, "last": paid, "byName": paid, "optional": [paid]})
+    dev.tool("produce", topic, "--value-schema", schema, input=value + "\n", check=0)
+    for field, matches in {"event": 1, "last": 0, "last.Paid": 1, "byName": 0, "byName.Paid": 1, "optional": 1}.items():
+        assert len(consume(dev, topic, "--value-schema", schema, "--where", f"{field}.order = A")) == matches, field
+
+
 def test_arbitrary_data_causes_few_requests(dev, topic):
     create(dev, topic, binary_records(*(b"\0" + (100 + i).to_bytes(4, "big") for i in range(1000))))
     with Registry() as registry:
