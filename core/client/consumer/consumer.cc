@@ -17,6 +17,16 @@ namespace {
 constexpr Duration kCoordinatorWaitMax = ms(5000);
 // A coordinator soon learns of a new topic. If it still does not know the topic after this time, the topic was deleted.
 constexpr Duration kUnknownTopicWaitMax = ms(1000);
+constexpr int16_t kFirstFetchById = 13;
+
+using FetchedTopicNames = std::vector<std::pair<kafka::Uuid, std::string>>;
+
+void name_fetched_topics(kafka::FetchResponse& response, const FetchedTopicNames& names) {
+  for (auto& topic : response.responses) {
+    const auto name = std::ranges::find(names, topic.topic_id, &FetchedTopicNames::value_type::first);
+    if (name != names.end()) topic.topic = name->second;
+  }
+}
 
 kafka::FetchRequest fetch_for_version(kafka::FetchRequest request, int16_t version) {
   if (version >= 12) return request;
@@ -84,10 +94,12 @@ void Consumer::check_topics() {
     if (being_created && !std::exchange(new_topic_logged_, true))
       log_.warn("Topic {} is new and empty: the broker is creating it. If you expected records, check its name", name);
   }
-  for (const auto& [tp, p] : partitions_) {
+  for (auto& [tp, p] : partitions_) {
     const TopicInfo* topic = client_.cluster().topic(tp.topic);
+    if (topic != nullptr && !topic->id.is_zero() && !p.topic_id.is_zero() && !(topic->id == p.topic_id))
+      on_recreation(tp, p, topic->id);
     if (topic == nullptr || topic->partitions.empty() || topic->partitions.contains(tp.partition)) continue;
-    if (std::exchange(missing_partition_logged_, true)) return;
+    if (std::exchange(missing_partition_logged_, true)) continue;
     const TopicPartition last{tp.topic, topic->partitions.rbegin()->first};
     log_.warn("Partition {} does not exist, the last one is {}; waiting for it", tp.text(), last.text());
   }
@@ -278,13 +290,22 @@ void Consumer::fetch(BrokerId node, const std::vector<TopicPartition>& list) {
 
   std::map<TopicPartition, std::pair<uint64_t, Offset>> requested;
   std::map<std::string, size_t> index;
+  FetchedTopicNames names;
+  bool by_id = true;
   // The broker fills the response in request order, so rotate the partitions for fairness.
   const size_t first = rotate_++ % list.size();
   for (size_t i = 0; i < list.size(); ++i) {
     const TopicPartition& tp = list[(i + first) % list.size()];
-    const Partition& p = partitions_.at(tp);
+    Partition& p = partitions_.at(tp);
+    const TopicInfo* topic = client_.cluster().topic(tp.topic);
+    const kafka::Uuid id = topic != nullptr ? topic->id : kafka::Uuid{};
+    if (p.topic_id.is_zero()) p.topic_id = id;
+    by_id = by_id && !id.is_zero();
     auto [it, fresh] = index.emplace(tp.topic, request.topics.size());
-    if (fresh) request.topics.emplace_back().topic = tp.topic;
+    if (fresh) {
+      request.topics.push_back({.topic = tp.topic, .topic_id = p.topic_id});
+      names.emplace_back(p.topic_id, tp.topic);
+    }
     auto& part = request.topics[it->second].partitions.emplace_back();
     part.partition = tp.partition;
     part.current_leader_epoch = leader_epoch(tp);
@@ -298,14 +319,15 @@ void Consumer::fetch(BrokerId node, const std::vector<TopicPartition>& list) {
   fetching_[node] = true;
   SendOptions options;
   options.min_version = 4;
-  options.max_version = 12;  // version 13 uses topic IDs, which would fail if a topic is recreated
+  options.max_version = by_id ? kFirstFetchById : kFirstFetchById - 1;
+  auto on_response = [this, node, asked = std::move(requested), topics = std::move(names)](
+                         Result<kafka::FetchResponse> response, int16_t version) mutable {
+    fetching_[node] = false;
+    if (response && version >= kFirstFetchById) name_fetched_topics(*response, topics);
+    on_fetch(std::move(asked), node, std::move(response));
+  };
   client_.send_versioned<kafka::FetchRequest, kafka::FetchResponse>(
-      node, std::bind_front(fetch_for_version, std::move(request)), options,
-      lifetime_.guard(
-          [this, node, requested = std::move(requested)](Result<kafka::FetchResponse> response, int16_t) mutable {
-            fetching_[node] = false;
-            on_fetch(std::move(requested), node, std::move(response));
-          }));
+      node, std::bind_front(fetch_for_version, std::move(request)), options, lifetime_.guard(std::move(on_response)));
 }
 
 void Consumer::on_fetch(std::map<TopicPartition, std::pair<uint64_t, Offset>> requested, BrokerId node,
@@ -550,6 +572,21 @@ void Consumer::on_out_of_range(const TopicPartition& tp, Partition& p) {
   }
   log_.info("Fetch position {} is out of range for partition {}, resetting offset", p.position, tp.text());
   reset(tp, p);
+}
+
+// Every record of the new topic is newer than the consumer's position, so none is skipped, whatever the reset policy.
+void Consumer::on_recreation(const TopicPartition& tp, Partition& p, kafka::Uuid topic_id) {
+  if (config_.reset == OffsetReset::kNone) return on_out_of_range(tp, p);
+  log_.error("Topic {} was deleted and created again; reading partition {} of the new topic from its start", tp.topic,
+             tp.partition);
+  reset(tp, p);
+  p.reset_to = kafka::ListOffsetsRequest::kEarliest;
+  p.topic_id = topic_id;
+
+  // No offset of the old topic may be committed for the new one, and one that has been must be replaced.
+  p.generation = next_generation_++;
+  if (p.consumed.offset >= 0 || p.committed.offset >= 0) p.consumed = {0};
+  p.committed = {};
 }
 
 // `end` is where the leader's log leaves the epochs that the consumer has read.

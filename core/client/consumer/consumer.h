@@ -7,6 +7,7 @@
 // A position moves back only when the application has released all chunks of the partition, so that no buffer holds
 // records from before the move. Each Fetch names the leader epoch of the last record, with which the leader detects a
 // truncation (KIP-320, KIP-595). Brokers before 2.7 cannot do that.
+// It also names the topic by its id (KIP-516), so a topic that is created again is read from its start.
 // Not thread-safe. All calls and callbacks run on one executor.
 #pragma once
 #include <cstdint>
@@ -109,7 +110,8 @@ class Consumer {
     bool revoked = false;            // waits for the application and the last commit
     int64_t reset_to = 0;            // the timestamp for ListOffsets
     Offset position = 0;
-    LeaderEpochs epochs;             // from `consumed` to `position`
+    kafka::Uuid topic_id;  // of the log that the offsets refer to; zero until the first fetch, or if it has none
+    LeaderEpochs epochs;   // from `consumed` to `position`
     GroupMember::Position consumed;  // what to commit; the offset is -1 if nothing has been consumed
     GroupMember::Position committed;
     size_t buffered_bytes = 0;  // delivered and not yet released
@@ -134,6 +136,7 @@ class Consumer {
                 Result<kafka::FetchResponse> response);
   void on_fetched(const TopicPartition& tp, Partition& p, BrokerId node, kafka::FetchResponse::PartitionData& data);
   void on_out_of_range(const TopicPartition& tp, Partition& p);
+  void on_recreation(const TopicPartition& tp, Partition& p, kafka::Uuid topic_id);
   void on_truncation(const TopicPartition& tp, Partition& p, GroupMember::Position end);
   void on_committed_offset(const TopicPartition& tp, Partition& p, GroupMember::Position committed);
   void seek(Partition& p, GroupMember::Position position);

@@ -1,4 +1,4 @@
-"""`kz consume` without a group prints every record, or says what is missing."""
+"""`kz consume` prints every record, or says what is missing."""
 
 import contextlib
 import json
@@ -15,8 +15,9 @@ def lines(prefix, count):
 
 
 @contextlib.contextmanager
-def following(server, topic, tmp_path):
-    follower = kzlib.Process([server.kz, "consume", "-b", server.bootstrap, topic, "-f"], tmp_path / "consumed")
+def following(server, topic, tmp_path, *options):
+    command = [server.kz, "consume", "-b", server.bootstrap, topic, "-f", *options]
+    follower = kzlib.Process(command, tmp_path / "consumed")
     try:
         yield follower
     finally:
@@ -53,6 +54,19 @@ def test_a_recreated_topic_is_an_error(dev, topic, tmp_path):
             kzlib.wait_for("the new topic", lambda: dev.tool("topics", "create", topic).returncode == 0)
             dev.tool("produce", topic, input=lines("new", 10), check=0)
         assert_fails_with(follower, "was deleted and created again")
+
+
+def test_a_group_reads_a_recreated_topic_from_its_start(dev, topic, tmp_path):
+    dev.create_topic(topic)
+    dev.tool("produce", topic, input=lines("old", 5), check=0)
+    with following(dev, topic, tmp_path, "--group", topic) as follower:
+        with frozen_after(follower, "old4"):
+            dev.tool("topics", "--delete", "--topic", topic, check=0)
+            kzlib.wait_for("the new topic", lambda: dev.tool("topics", "create", topic).returncode == 0)
+            dev.tool("produce", topic, input=lines("new", 10), check=0)
+        kzlib.wait_for("the last record", lambda: "new9" in follower.output())
+        assert lines("new", 10) in follower.output()
+        assert follower.output().count("was deleted and created again") == 1
 
 
 @pytest.mark.slow
