@@ -132,6 +132,14 @@ Fallible<void> check_positions(DevCluster& cluster, const std::string& group, co
                      "give each consumer its own client.id, or poll all of them");
     }
 
+    if (!status.committed.contains(partition) &&
+        cluster.traffic().positions.may_be_fetched_only_by_others(group, member.client_id, partition)) {
+      return failure(fmt::format("member {} of group {} has not looked up its position in {}; a consumer outside the "
+                                 "group has the same client.id",
+                                 member.id, group, partition.text()),
+                     "give each consumer its own client.id, or poll all of them");
+    }
+
     // All consumers of librdkafka have the same client id by default, and so have those of franz-go. If several groups
     // read the partition under that id, a fetch may belong to any of them, so all of them must have fetched.
     std::vector<std::string> alike;

@@ -3,9 +3,11 @@
 #include "core/kafka/consumer_protocol.h"
 #include "core/kafka/decode_request.h"
 #include "core/kafka/message/consumer_group_heartbeat.h"
+#include "core/kafka/message/find_coordinator.h"
 #include "core/kafka/message/join_group.h"
 #include "core/kafka/message/leave_group.h"
 #include "core/kafka/message/list_offsets.h"
+#include "core/kafka/message/offset_fetch.h"
 
 namespace kz::dev {
 namespace {
@@ -61,7 +63,13 @@ void ConsumerPositions::on_request(ConnectionKey key, const RequestSummary& requ
   }
 
   if ((join || heartbeat) && first_joins_.size() < kFirstJoinsMax)
-    first_joins_.try_emplace({join ? join->group_id : heartbeat->group_id, client_id}, requests_);
+    first_joins_.try_emplace({join ? join->group_id : heartbeat->group_id, client_id}, FirstJoin{requests_});
+  if (header.api_key == kafka::FindCoordinatorRequest::kApiKey) connection.looked_up_group = request.group;
+  if (header.api_key == kafka::ListOffsetsRequest::kApiKey) connection.listed_offsets = requests_;
+  if (header.api_key == kafka::OffsetFetchRequest::kApiKey) {
+    const auto first = first_joins_.find({request.group, client_id});
+    if (first != first_joins_.end() && first->second.fetched_offsets == 0) first->second.fetched_offsets = requests_;
+  }
   // A consumer that changes from assign() to subscribe() keeps its connection, but looks up a new position.
   if (header.api_key == kafka::ListOffsetsRequest::kApiKey && connection.reading_since != 0)
     connection.reading_since = requests_;
@@ -163,12 +171,33 @@ bool ConsumerPositions::has_fetched_since_join(const std::string& group, const s
                                                const TopicPartition& partition) const {
   const std::lock_guard held(mutex_);
   const auto first_join = first_joins_.find({group, client_id});
-  const uint64_t joined = first_join != first_joins_.end() ? first_join->second : 0;
+  const uint64_t joined = first_join != first_joins_.end() ? first_join->second.joined : 0;
   for (const auto& [key, connection] : connections_) {
     if (connection.client_id != client_id) continue;
     if (connection.reading_since > joined && connection.fetched.contains(partition)) return true;
   }
   return false;
+}
+
+bool ConsumerPositions::may_be_fetched_only_by_others(const std::string& group, const std::string& client_id,
+                                                      const TopicPartition& partition) const {
+  const std::lock_guard held(mutex_);
+  const auto first_join = first_joins_.find({group, client_id});
+  if (first_join == first_joins_.end()) return false;
+
+  const uint64_t fetched_offsets = first_join->second.fetched_offsets;
+  std::set<std::string> other_groups;
+  size_t fetching = 0;
+  for (const auto& [key, connection] : connections_) {
+    if (connection.client_id != client_id) continue;
+    const std::string& looked_up = connection.looked_up_group;
+    if (!looked_up.empty() && !first_joins_.contains({looked_up, client_id})) other_groups.insert(looked_up);
+    if (!connection.fetched.contains(partition)) continue;
+    // A member that finds no committed offset then asks the leader where to start.
+    if (fetched_offsets != 0 && connection.listed_offsets > fetched_offsets) return false;
+    ++fetching;
+  }
+  return fetching <= other_groups.size();
 }
 
 bool ConsumerPositions::reads_committed(const std::string& client_id, const TopicPartition& partition) const {

@@ -37,6 +37,10 @@ class ConsumerPositions {
   // Whether one of them began to read after this client id had first joined the group. The others are not members.
   bool has_fetched_since_join(const std::string& group, const std::string& client_id,
                               const TopicPartition& partition) const;
+  // Whether all fetches of the partition under this client id may belong to consumers outside any group. That needs a
+  // connected client that has looked up a group without joining it, as librdkafka's do with assign().
+  bool may_be_fetched_only_by_others(const std::string& group, const std::string& client_id,
+                                     const TopicPartition& partition) const;
   // Whether the partition is being fetched under this client id, and only with isolation.level=read_committed.
   bool reads_committed(const std::string& client_id, const TopicPartition& partition) const;
   // Whether the client has closed the member's connection to this coordinator, as it does when its process is killed.
@@ -59,7 +63,9 @@ class ConsumerPositions {
     Partitions last_fetch;
     Partitions fetched;  // since the client last gave them up
     bool read_committed = false;
-    uint64_t reading_since = 0;  // `requests_` at its first fetch, or at its last ListOffsets after that
+    uint64_t reading_since = 0;   // `requests_` at its first fetch, or at its last ListOffsets after that
+    uint64_t listed_offsets = 0;  // `requests_` at its last ListOffsets
+    std::string looked_up_group;  // of its last FindCoordinator
   };
 
   void on_fetch(Connection& connection, const kafka::FetchRequest& request, const broker::Broker& broker);
@@ -70,7 +76,11 @@ class ConsumerPositions {
   std::map<ConnectionKey, Connection> connections_;
   // Values of `requests_`, by group and client id. A later join proves nothing: a consumer can rejoin with a new member
   // id on a new connection, and still fetch on its old one.
-  std::map<std::pair<std::string, std::string>, uint64_t> first_joins_;
+  struct FirstJoin {
+    uint64_t joined = 0;
+    uint64_t fetched_offsets = 0;  // its first OffsetFetch after that, or 0
+  };
+  std::map<std::pair<std::string, std::string>, FirstJoin> first_joins_;
   std::deque<std::pair<BrokerId, std::string>> disconnected_;  // the most recent ones
 };
 

@@ -80,6 +80,20 @@ def test_the_fetch_of_an_older_reader_with_the_same_client_id_does_not_count(clu
     reader.close()
 
 
+def test_the_fetch_of_a_newer_reader_with_the_same_client_id_does_not_count(cluster):
+    consumer = new_consumer(cluster)
+    with cluster.fault("offset-fetch", error="COORDINATOR_LOAD_IN_PROGRESS", group="billing") as lookup:
+        consumer.subscribe(["orders"])
+        lookup.wait(poll=lambda: consumer.poll(0.01))
+        reader = new_consumer(cluster, "checker")
+        reader.assign([confluent_kafka.TopicPartition("orders", 0, 0)])
+        kzlib.wait_for("the reader's fetch", lambda: cluster.requests("fetch"))
+        assert "a consumer outside the group" in obstacle(cluster)
+    cluster.wait_for_group("billing", poll=lambda: consumer.poll(0.01))
+    consumer.close()
+    reader.close()
+
+
 def test_a_consumer_that_subscribes_after_assign_counts(cluster):
     consumer = new_consumer(cluster)
     consumer.assign([confluent_kafka.TopicPartition("orders", 0, 0)])
