@@ -23,6 +23,7 @@
 #include "core/text/url_encoding.h"
 #include "core/zk/protocol/path.h"
 #include "storage/fs.h"
+#include "storage/kafka/kept_set_aside.h"
 #include "storage/kafka/names.h"
 #include "storage/kafka/set_aside.h"
 
@@ -37,12 +38,12 @@ LogDirFacts inspect_log_dir(const std::string& path) {
   static_cast<DirectoryFacts&>(facts) = inspect_directory(path);
   facts.in_use = is_locked(path + "/" + storage::kLockName);
   for (const std::string& name : fs.list(path).value_or(std::vector<std::string>())) {
-    if (!storage::parse_partition_directory(name)) continue;
-    facts.has_logs = true;
+    const bool is_log = storage::parse_partition_directory(name).has_value();
+    if (!is_log && !storage::parse_kept_directory(name)) continue;
+    facts.has_logs |= is_log;
     const std::string partition = path + "/" + name + "/";
     for (const std::string& entry : fs.list(partition).value_or(std::vector<std::string>())) {
-      if (entry.starts_with(storage::kSetAsideOffsetsPrefix) || entry.starts_with(storage::kSetAsideTailPrefix))
-        facts.set_aside.push_back(partition + entry);
+      if (storage::parse_set_aside_name(entry)) facts.set_aside.push_back(partition + entry);
     }
   }
   facts.clean = fs.exists(path + "/" + storage::kCleanShutdownName);

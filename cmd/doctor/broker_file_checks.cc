@@ -25,14 +25,14 @@ void check_dirs(const BrokerFileFacts& facts, Findings& out) {
                      "let recovery finish; it starts over if a liveness probe restarts the broker"});
     }
     for (const std::string& path : dir.set_aside) {
-      const bool committed = path.contains(storage::kSetAsideOffsetsPrefix);
-      out.push_back({committed ? Level::kWarning : Level::kNote, path,
-                     committed
-                         ? "contains committed records that the partition's leader lost"
-                         : "contains records that recovery or a truncation removed, which is normal after a failover",
+      const auto name = storage::parse_set_aside_name(path.substr(path.rfind('/') + 1));
+      const bool reported = name && name->is_reported();
+      out.push_back({reported ? Level::kWarning : Level::kNote, path,
+                     reported ? "contains records that the partition has lost, and that may have been acknowledged"
+                              : "contains records that a truncation removed, which is normal after a failover",
                      "see what the partition lacks with `kz set-aside " + shell_quote_for_display(path) +
                          " --missing -b HOST:PORT`, and produce it again with --replay if you need it" +
-                         (committed ? "; --dismiss accepts the loss" : "")});
+                         (reported ? "; --dismiss accepts the loss" : "")});
     }
   }
 }

@@ -12,6 +12,7 @@
 #include "core/base/result.h"
 #include "core/text/escape.h"
 #include "storage/fs.h"
+#include "storage/kafka/kept_set_aside.h"
 #include "storage/kafka/meta_properties.h"
 #include "storage/kafka/names.h"
 
@@ -63,7 +64,7 @@ Fallible<void> prepare_data_directory(const std::string& directory) {
 
 bool is_server_entry(const std::string& name, bool of_broker) {
   const bool is_partition = storage::parse_partition_directory(name) || storage::parse_future_directory(name) ||
-                            name.ends_with(storage::kDeleteDirectorySuffix);
+                            storage::parse_kept_directory(name) || name.ends_with(storage::kDeleteDirectorySuffix);
   return name == "version-2" || name == "zookeeper_server.pid" || name == storage::kLockName ||
          name == storage::kMetadataStoreName || name.starts_with(storage::kMetaPropertiesName) ||
          name == storage::kCleanShutdownName || name.starts_with(".kz") || name.contains("-offset-checkpoint") ||

@@ -20,7 +20,7 @@ AdminResult<std::vector<LogDirDescription>> read_log_dirs(kafka::DescribeLogDirs
   for (auto& result : response.results) {
     LogDirDescription dir{std::move(result.log_dir), result.error_code, {}, result.total_bytes, result.usable_bytes};
     for (const auto& s : result.stalled)
-      dir.stalled.push_back({s.work == "disk" || s.work == "topic-id", s.problem, s.advice});
+      dir.stalled.push_back({s.work == "disk" || s.work == "topic-id", s.problem, s.advice, s.work == "replay"});
     dir.topics.reserve(result.topics.size());
     for (auto& source : result.topics) {
       const auto partitions = std::move(source.partitions);  // freed per topic, to limit peak memory

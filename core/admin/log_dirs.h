@@ -30,6 +30,7 @@ struct StallReport {
   bool is_problem = false;  // a disk or a replica is unusable; otherwise clients are still served
   std::string problem;
   std::string advice;
+  bool is_set_aside = false;  // the directory has records that wait for `kz set-aside`
 };
 
 struct LogDirDescription {

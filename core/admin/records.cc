@@ -31,9 +31,9 @@ int16_t list_offsets_min_version(int64_t timestamp) {
 Task<void> stream_offsets(Client& client, ListOffsetsOptions options, OnOffset on_offset) {
   using Request = kafka::ListOffsetsRequest;
   using Response = kafka::ListOffsetsResponse;
-  const auto add = [timestamp = options.timestamp, read_committed = options.read_committed](Request& request,
-                                                                                            const TopicPartition& tp) {
-    request.replica_id = -1;
+  const auto add = [timestamp = options.timestamp, read_committed = options.read_committed,
+                    replica_id = options.replica_id](Request& request, const TopicPartition& tp) {
+    request.replica_id = replica_id;
     request.isolation_level = read_committed ? 1 : 0;
     auto& p = topic_entry(request.topics, tp.topic).partitions.emplace_back();
     p.partition_index = tp.partition;

@@ -28,6 +28,7 @@ struct ListOffsetsOptions {
   int64_t timestamp = offset_spec::kLatest;  // milliseconds since the epoch, or an offset_spec constant
   Topics metadata{};                         // optional; recent metadata saves a request
   bool read_committed = false;               // the log ends at the last stable offset (KIP-98)
+  int32_t replica_id = -1;  // -2, the debugging replica, also sees the records above the high watermark
 };
 // Returns for each partition the offset of the first record at or after the timestamp, -1 if there is no such record,
 // or an error.

@@ -8,6 +8,7 @@
 #include "storage/bounds.h"
 #include "storage/file_error.h"
 #include "storage/kafka/clean_shutdown.h"
+#include "storage/kafka/kept_set_aside.h"
 #include "storage/kafka/meta_properties.h"
 #include "storage/kafka/names.h"
 
@@ -84,7 +85,7 @@ Result<std::vector<LogDirLoader::FoundLog>> LogDirLoader::find_logs(LogDirectory
   for (const auto& name : names) {
     const auto info = fs_.stat(d.path() + "/" + name);
     if (!info && info.error().code != Errc::kNotFound) return std::unexpected(info.error());
-    if (!info || !info->directory || name == kMetadataStoreName) continue;
+    if (!info || !info->directory || name == kMetadataStoreName || parse_kept_directory(name)) continue;
     if (is_deleted_directory(name)) {
       d.remove_tree_after(options_for_({}).config.file_delete_delay_ms, d.path() + "/" + name);
       continue;

@@ -259,16 +259,21 @@ Result<std::shared_ptr<Log>> LogDirectory::create(const std::string& name, const
   return log;
 }
 
-namespace {
-
-// Durably removes the directory of a closed log under a name that the next startup would load. The newest segments go
-// first and the topic id last, so that a crash leaves a shorter log and not one with a gap.
-Status remove_log_in_place(FileSystem& fs, const std::string& dir) {
+// The newest segments go first, so that a crash leaves a shorter log and not one with a gap.
+Status remove_log_files(FileSystem& fs, const std::string& dir) {
   KZ_TRY(std::vector<std::string> names, fs.list(dir));
   std::ranges::sort(names, std::ranges::greater());  // which puts the manifest before the segments
   for (const std::string& name : names) {
     if (offset_of_file(name) || name == kManifestName) KZ_RETURN_IF_ERROR(fs.remove(dir + "/" + name));
   }
+  return {};
+}
+
+namespace {
+
+// Durably removes the directory of a closed log under a name that the next startup would load. The topic id goes last.
+Status remove_log_in_place(FileSystem& fs, const std::string& dir) {
+  KZ_RETURN_IF_ERROR(remove_log_files(fs, dir));
   KZ_RETURN_IF_ERROR(fs.remove_tree(dir));
   return fs.sync_directory(parent_directory(dir));
 }

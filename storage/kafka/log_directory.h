@@ -1,6 +1,8 @@
 // LogDirectory is one entry of log.dirs: its lock, its threads, its checkpoints, its delayed deletions and its health.
 // Source: LogManager.scala, LogDirFailureChannel.scala @ 3.4.0.
 #pragma once
+#include <set>
+
 #include "storage/disk_pool.h"
 #include "storage/kafka/checkpoints.h"
 #include "storage/kafka/delayed_jobs.h"
@@ -9,6 +11,8 @@
 namespace kz::storage {
 
 int64_t system_wall_ms();
+// Removes the segments, indexes and producer snapshots of the closed log in `dir`.
+Status remove_log_files(FileSystem& fs, const std::string& dir);
 
 // The settings that all log directories share.
 struct LogManagerOptions {
@@ -37,9 +41,10 @@ enum class Maintenance : uint8_t {
   kHighWatermarks,
   kProducerExpiry,
   kDelayedDeletions,
-  kSetAside,    // notices that set-aside records were replayed or dismissed
-  kDiskSpace,   // updates the sizes in directories(), and notices that there is room for new logs again
-  kStallCheck,  // updates the stalled retention and compaction in directories(), and logs the changes
+  kRetentionHistory,  // calls LogManager::save_retention_history
+  kSetAside,          // notices that set-aside records were replayed or dismissed
+  kDiskSpace,         // updates the sizes in directories(), and notices that there is room for new logs again
+  kStallCheck,        // updates the stalled retention and compaction in directories(), and logs the changes
 };
 
 // Owned by LogManager. Thread-safe after start(). A directory that is offline stays so until the broker restarts.
@@ -97,6 +102,7 @@ class LogDirectory {
   void set_stalled_logs(std::vector<StalledWork> stalled);  // logs the changes
   void watch_disk();                                        // see LogManager::watch_disks()
 
+  std::set<std::string> compared_set_aside;  // for dismiss_refetched_set_aside(), on the maintenance thread
   std::atomic<size_t> log_count{0};
   std::atomic<bool> overdue{false};  // a caller has stopped waiting for a change that has not finished
 

@@ -8,6 +8,7 @@
 #include "core/text/join.h"
 #include "storage/kafka/log_move.h"
 #include "storage/kafka/names.h"
+#include "storage/kafka/refetched_set_aside.h"
 #include "storage/kafka/stalled_work.h"
 #include "storage/read_chain.h"
 
@@ -277,7 +278,16 @@ std::string LogManager::name_for_deletion(const TopicPartition& tp) {
 
 Status LogManager::schedule_deletion(const Entry& entry) {
   if (entry.directory->offline()) return {};
-  return entry.directory->schedule_deletion(*entry.log, name_for_deletion(entry.log->topic_partition()));
+  const std::string name = name_for_deletion(entry.log->topic_partition());
+  return entry.topic_deleted ? entry.directory->schedule_deletion(*entry.log, name)
+                             : kept_set_aside_.delete_log(*entry.directory, *entry.log, name);
+}
+
+void LogManager::topic_deleted(const std::string& topic) {
+  kept_set_aside_.discard(topic);
+  MutexLock lock(mutex_);
+  for (auto it = logs_.lower_bound({topic, INT32_MIN}); it != logs_.end() && it->first.topic == topic; ++it)
+    it->second.topic_deleted = true;
 }
 
 std::vector<std::shared_ptr<PartitionLog>> LogManager::all() const {
@@ -330,7 +340,10 @@ Result<Slice> LogManager::load(const Chain& records) const { return read_chain(r
 
 std::vector<LogStore::DirInfo> LogManager::directories() const {
   std::vector<DirInfo> out;
-  for (const auto& d : directories_) out.push_back(d->info());
+  for (const auto& d : directories_) {
+    DirInfo& info = out.emplace_back(d->info());
+    if (!info.offline) kept_set_aside_.report(*d, info.stalled);
+  }
   return out;
 }
 
@@ -341,10 +354,14 @@ void LogManager::watch_disks() {
 void LogManager::check_stalled_logs(LogDirectory& d) {
   const int64_t now_ms = wall_ms();  // not the retention time, which lags behind the records after a clock jump
   std::vector<StalledWork> stalled;
+  std::set<std::string> topics;
   for (const auto& log : logs_in(d.path())) {
     if (find_log(log->topic_partition()) != log) continue;  // a future replica
     log->reader().recheck_unreadable();
     find_timestamp_stalls(*log, now_ms, stalled);
+    if (outdated_retention && topics.insert(log->topic_partition().topic).second) {
+      if (auto held = outdated_retention(log->topic_partition())) stalled.push_back(std::move(*held));
+    }
     if (const auto error = cleaning_error ? cleaning_error(log) : std::nullopt)
       stalled.push_back(uncleanable_stall(log->topic_partition(), *error));
   }
@@ -368,7 +385,7 @@ void LogManager::maintain(LogDirectory& d, Maintenance task, Now now) {
     case Maintenance::kRetention:
       d.remove_due(now.wall_ms);
       for (const auto& log : logs_in(d.path())) log->delete_old_segments(now);
-      return;
+      return kept_set_aside_.expire(d, [this](const std::string& topic) { return config_for(topic); }, now.wall_ms);
     case Maintenance::kFlush:
       for (const auto& log : logs_in(d.path())) (void)log->flusher().flush_if_due(now, log->local().config()->flush_ms);
       return;
@@ -386,9 +403,15 @@ void LogManager::maintain(LogDirectory& d, Maintenance task, Now now) {
       return;
     case Maintenance::kDelayedDeletions:
       return d.remove_due(now.wall_ms);
-    case Maintenance::kSetAside:  // ends the alert once an operator has replayed or dismissed saved, truncated records
-      for (const auto& log : logs_in(d.path())) log->refresh_set_aside();
+    case Maintenance::kRetentionHistory:
+      if (save_retention_history) save_retention_history(d.path());
       return;
+    case Maintenance::kSetAside:  // ends the alert once an operator has replayed or dismissed saved, truncated records
+      for (const auto& log : logs_in(d.path())) {
+        dismiss_refetched_set_aside(fs_, *log, d.compared_set_aside);
+        log->refresh_set_aside();
+      }
+      return kept_set_aside_.refresh(d);
     case Maintenance::kDiskSpace:
       d.update_space();
       return request_failed_creations(d, now.mono);
@@ -512,6 +535,7 @@ Fallible<void> LogManager::load(const LogThreads& threads, size_t queued_bytes_m
       if (!(is_future ? futures_ : logs_).emplace(log->topic_partition(), entry).second && is_future)
         extra_futures.push_back(entry);
     });
+    if (!d->offline()) kept_set_aside_.load(*d, options_.defaults.file_delete_delay_ms);
     // Measure the disk now, so that directories() has its sizes before the first scheduled update.
     maintain(*d, Maintenance::kDiskSpace, {});
   }
@@ -622,7 +646,8 @@ void LogManager::complete_move(const TopicPartition& tp, int64_t rest_max_bytes,
       log_.info("The current replica is successfully replaced with the future replica for {}", partition_directory(tp));
       // future.log now has the old files. If they stayed, the next startup would find the partition twice and fail. So
       // they go even if their directory has just gone offline.
-      (void)current.directory->schedule_deletion(*future.log, name_for_deletion(tp));  // reports its errors
+      (void)kept_set_aside_.delete_log(*current.directory, *future.log, name_for_deletion(tp));  // reports its errors
+      current.log->refresh_set_aside();  // that data has stayed with the old files
       current.directory->checkpoint();
       future.directory->checkpoint();
     }

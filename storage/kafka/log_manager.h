@@ -14,6 +14,7 @@
 #include "core/base/mutex.h"
 #include "core/base/rng.h"
 #include "core/ports/log.h"
+#include "storage/kafka/kept_set_aside.h"
 #include "storage/kafka/log_dir_loader.h"
 
 namespace kz::storage {
@@ -44,6 +45,8 @@ class LogManager final : public LogStore {
   Result<std::shared_ptr<PartitionLog>> get_or_create(const TopicPartition& tp, const LogConfig& config,
                                                       kafka::Uuid topic_id, bool is_new) override;
   Status remove(const TopicPartition& tp) override;
+  // Lets the set-aside data of a topic that is being deleted go, which remove() otherwise keeps. Performs no I/O.
+  void topic_deleted(const std::string& topic) KZ_EXCLUDES(mutex_);
   std::vector<std::shared_ptr<PartitionLog>> all() const override;
   std::string directory_of(const TopicPartition& tp) const override;
   void reload_configs(const std::optional<std::string>& topic) override;
@@ -76,11 +79,15 @@ class LogManager final : public LogStore {
   std::function<Status(const std::string& log_dir, const TopicPartition&, Offset)> before_truncation;
   // Returns the error with which the cleaner has given up a log, if any. The cleaner sets it before the logs are used.
   std::function<std::optional<std::string>(const std::shared_ptr<Log>&)> cleaning_error;
+  // RetentionGuard sets both before load().
+  std::function<void(const std::string& log_dir)> save_retention_history;
+  std::function<std::optional<StalledWork>(const TopicPartition&)> outdated_retention;  // of the partition's topic
 
  private:
   struct Entry {
     std::shared_ptr<Log> log;
     LogDirectory* directory = nullptr;
+    bool topic_deleted = false;
   };
   using Entries = std::map<TopicPartition, Entry>;
 
@@ -121,6 +128,7 @@ class LogManager final : public LogStore {
   const LogManagerOptions options_;
   log::Logger log_;
   std::vector<std::unique_ptr<LogDirectory>> directories_;  // fixed after open()
+  KeptSetAside kept_set_aside_{fs_};
   std::atomic<int64_t> producer_expiration_ms_;
   std::shared_ptr<log_state::ProducerBudget> producer_budget_;
   std::string last_failure_ KZ_GUARDED_BY(mutex_);  // why a directory was taken offline

@@ -24,6 +24,7 @@ std::string partition_directory(const TopicPartition& tp) { return fmt::format("
 std::optional<TopicPartition> parse_partition_directory(std::string_view name) {
   const size_t dash = name.rfind('-');
   if (dash == std::string_view::npos || dash == 0) return std::nullopt;
+  if (name.contains('@')) return std::nullopt;  // no topic has it in its name; see kept_set_aside.h
   const auto partition = parse_integer_in<int32_t>(name.substr(dash + 1), 0);
   if (!partition) return std::nullopt;
   return TopicPartition{std::string(name.substr(0, dash)), *partition};

@@ -570,7 +570,7 @@ class LogLoader {
       if (offset == base || (offset > base && later_segments)) segments.push_back(segment);
     KZ_TRY(const std::string saved, set_aside_segments(fs_, dir_, SetAsideKind::kRecoveryTail, segments, position));
     if (!saved.empty()) {
-      ++out_.set_aside.others;
+      out_.set_aside.add(saved.substr(saved.rfind('/') + 1));
       loader_log().error(
           "Recovery removes valid batches that follow missing or corrupt data. Unless another replica has them, "
           "restore them with `kz set-aside {} --replay -b HOST:PORT`",

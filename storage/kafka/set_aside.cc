@@ -16,6 +16,7 @@
 #include "core/base/saturating_add.h"
 #include "core/kafka/record/batch.h"
 #include "core/kafka/record/legacy.h"
+#include "core/text/number.h"
 #include "storage/kafka/names.h"
 
 namespace kz::storage {
@@ -101,18 +102,57 @@ Status for_each_valid_batch(Segment& segment, int64_t position,
   return for_each_valid_batch(*file, segment.base(), position, each);
 }
 
+Status for_each_saved_batch(FileSystem& fs, const std::string& path,
+                            const std::function<Status(const BatchScan::Batch&)>& each) {
+  KZ_TRY(auto names, fs.list(path));
+  std::ranges::sort(names);
+  for (const std::string& name : names) {
+    const auto base = offset_of_file(name);
+    if (!base || !name.ends_with(kLogSuffix)) continue;
+    KZ_TRY(const auto file, fs.open(path + "/" + name, OpenMode::kRead));
+    KZ_RETURN_IF_ERROR(for_each_valid_batch(*file, *base, 0, each));
+  }
+  return {};
+}
+
+std::optional<SetAsideName> parse_set_aside_name(std::string_view name) {
+  SetAsideName parsed;
+  if (name.starts_with(kSetAsideOffsetsPrefix)) {
+    parsed.kind = SetAsideKind::kCommitted;
+    name.remove_prefix(kSetAsideOffsetsPrefix.size());
+  } else if (name.starts_with(kSetAsideTailPrefix)) {
+    if (name.contains(kRecoveryTailSuffix)) parsed.kind = SetAsideKind::kRecoveryTail;
+    name.remove_prefix(kSetAsideTailPrefix.size());
+  } else {
+    return std::nullopt;
+  }
+  // An operator's copy may lack the offsets.
+  parsed.first = std::max<Offset>(take_integer<Offset>(name).value_or(0), 0);
+  if (name.starts_with('-')) parsed.end = leading_integer<Offset>(name.substr(1)).value_or(0);
+  return parsed;
+}
+
 bool SetAsideDirectories::add(std::string_view name) {
-  if (name.starts_with(kSetAsideOffsetsPrefix))
-    committed.emplace_back(name);
-  else if (name.starts_with(kSetAsideTailPrefix))
-    ++others;
+  const auto parsed = parse_set_aside_name(name);
+  if (!parsed) return false;
+  if (parsed->is_reported())
+    reported.emplace_back(name);
   else
-    return false;
+    ++others;
   return true;
 }
 
+Result<SetAsideDirectories> list_set_aside(FileSystem& fs, const std::string& dir) {
+  KZ_TRY(auto names, fs.list(dir));
+  std::ranges::sort(names);
+  SetAsideDirectories found;
+  for (const std::string& name : names) found.add(name);
+  return found;
+}
+
 Result<std::string> set_aside_segments(FileSystem& fs, const std::string& dir, SetAsideKind kind,
-                                       std::span<const std::shared_ptr<Segment>> segments, int64_t position) {
+                                       std::span<const std::shared_ptr<Segment>> segments, int64_t position,
+                                       Offset log_start) {
   KZ_ASSERT(!segments.empty() && segments.front() != nullptr);
   Segment& partial = *segments.front();
 
@@ -140,7 +180,8 @@ Result<std::string> set_aside_segments(FileSystem& fs, const std::string& dir, S
     if (end > segment->base()) first = std::min(first, segment->base());
     if (end <= segment->base()) KZ_RETURN_IF_ERROR(for_each_valid_batch(*segment, 0, extend));
   }
-  if (valid_bytes == 0) return std::string();
+  if (valid_bytes == 0 || (log_start > 0 && end <= log_start)) return std::string();
+  first = std::max(first, log_start);
 
   const std::string_view prefix = kind == SetAsideKind::kCommitted ? kSetAsideOffsetsPrefix : kSetAsideTailPrefix;
   const std::string_view suffix = kind == SetAsideKind::kRecoveryTail ? kRecoveryTailSuffix : "";
@@ -175,29 +216,29 @@ Result<std::string> set_aside_segments(FileSystem& fs, const std::string& dir, S
 
 Result<std::string> dismiss_set_aside(FileSystem& fs, const std::string& path) {
   const std::string dir = parent_directory(path);
-  const std::string offsets = path.substr(dir.size() + 1 + kSetAsideOffsetsPrefix.size());
-  const std::string target = unused_set_aside_path(fs, fmt::format("{}/{}{}", dir, kSetAsideTailPrefix, offsets));
+  const SetAsideName name = parse_set_aside_name(path.substr(dir.size() + 1)).value();
+  const std::string target =
+      unused_set_aside_path(fs, fmt::format("{}/{}{}-{}", dir, kSetAsideTailPrefix, name.first, name.end));
   KZ_RETURN_IF_ERROR(fs.rename(path, target));
   return target;
 }
 
-Status expire_set_aside(FileSystem& fs, const std::string& dir, int64_t now_ms, std::optional<int64_t> retention_ms,
-                        std::optional<int64_t> retention_bytes) {
+Status expire_set_aside(FileSystem& fs, const std::string& dir, int64_t now_ms, const LogConfig& config) {
+  const int64_t age_ms_max = config.del && config.retention_ms >= 0 ? config.retention_ms : kTailRetentionMs;
+  const bool limits_size = config.del && config.retention_bytes >= 0;
   KZ_TRY(const auto names, fs.list(dir));
   const log::Logger logger("kafka.log.LogManager");
 
   // Delete by age first, and collect the remaining tails to which the size limit applies.
   std::vector<std::pair<int64_t, std::string>> tails;  // with their modification times
   for (const std::string& name : names) {
-    const bool from_recovery = name.contains(kRecoveryTailSuffix);
-    if (!name.starts_with(kSetAsideTailPrefix) || (from_recovery && !retention_ms)) continue;
+    if (const auto parsed = parse_set_aside_name(name); !parsed || parsed->is_reported()) continue;
     const std::string path = dir + "/" + name;
     KZ_TRY(const FileInfo info, fs.stat(path));
-    const int64_t age_ms_max = retention_ms.value_or(kTailRetentionMs);
     if (info.mtime_ms < now_ms - age_ms_max) {
       KZ_RETURN_IF_ERROR(fs.remove_tree(path));
       logger.info("Deleted {}: it is older than {} ms", path, age_ms_max);
-    } else if (retention_bytes && !from_recovery) {
+    } else if (limits_size) {
       tails.emplace_back(info.mtime_ms, path);
     }
   }
@@ -211,9 +252,9 @@ Status expire_set_aside(FileSystem& fs, const std::string& dir, int64_t now_ms, 
       KZ_TRY(const FileInfo info, fs.stat(path + "/" + file));
       total_bytes += info.size;
     }
-    if (total_bytes <= *retention_bytes || path == tails.front().second) continue;
+    if (total_bytes <= config.retention_bytes || path == tails.front().second) continue;
     KZ_RETURN_IF_ERROR(fs.remove_tree(path));
-    logger.info("Deleted {}: the set-aside tails exceed {} bytes", path, *retention_bytes);
+    logger.info("Deleted {}: the set-aside tails exceed {} bytes", path, config.retention_bytes);
   }
   return {};
 }

@@ -13,8 +13,8 @@ Status SetAsideRecords::save_from(Offset offset, SetAsideKind kind, Offset commi
   if (first != segments.begin()) --first;
   KZ_TRY(const auto batch, (*first)->find(offset, (*first)->size()));
   const int64_t position = batch ? batch->position : (*first)->size();
-  KZ_TRY(const std::string path,
-         set_aside_segments(segments_.fs(), segments_.dir(), kind, {first, segments.end()}, position));
+  KZ_TRY(const std::string path, set_aside_segments(segments_.fs(), segments_.dir(), kind, {first, segments.end()},
+                                                    position, segments_.start_offset()));
   if (path.empty()) return {};
 
   if (kind == SetAsideKind::kTail) {
@@ -35,15 +35,12 @@ Status SetAsideRecords::save_from(Offset offset, SetAsideKind kind, Offset commi
 std::vector<std::string> SetAsideRecords::committed() const {
   MutexLock lock(segments_.mutex_);
   std::vector<std::string> paths;
-  for (const std::string& name : set_aside_.committed) paths.push_back(segments_.dir_locked() + "/" + name);
+  for (const std::string& name : set_aside_.reported) paths.push_back(segments_.dir_locked() + "/" + name);
   return paths;
 }
 
 Status SetAsideRecords::refresh() {
-  KZ_TRY(auto names, segments_.fs().list(segments_.dir()));
-  std::ranges::sort(names);
-  SetAsideDirectories found;
-  for (const std::string& name : names) found.add(name);
+  KZ_TRY(SetAsideDirectories found, list_set_aside(segments_.fs(), segments_.dir()));
   MutexLock lock(segments_.mutex_);
   set_aside_ = std::move(found);
   return {};
@@ -51,20 +48,18 @@ Status SetAsideRecords::refresh() {
 
 bool SetAsideRecords::empty() const {
   MutexLock lock(segments_.mutex_);
-  return set_aside_.committed.empty() && set_aside_.others == 0;
+  return set_aside_.empty();
 }
 
 void SetAsideRecords::review(const LogConfig& config, Now now) {
   if (empty()) return;
-  const auto limit = [&](int64_t value) { return config.del && value >= 0 ? std::optional(value) : std::nullopt; };
-  Status ok = expire_set_aside(segments_.fs(), segments_.dir(), now.wall_ms, limit(config.retention_ms),
-                               limit(config.retention_bytes));
+  Status ok = expire_set_aside(segments_.fs(), segments_.dir(), now.wall_ms, config);
   if (ok) ok = refresh();
   if (!ok)
     return segments_.logger().warn("{}", explain("Cannot check the set-aside data in " + segments_.dir(), ok.error()));
   for (const std::string& path : committed())
     segments_.logger().warn(
-        "Committed records that the leader lost are saved in {}: replay or dismiss them with `kz set-aside`", path);
+        "Records that the partition has lost are saved in {}: replay or dismiss them with `kz set-aside`", path);
 }
 
 }  // namespace kz::storage

@@ -13,7 +13,7 @@ class SetAsideRecords {
 
   // Saves the records from `offset` on. With kCommitted, reports those below `committed_end` as possibly lost.
   Status save_from(Offset offset, SetAsideKind kind, Offset committed_end) KZ_REQUIRES(&LogJobQueue::job_mutex_);
-  // The paths of the set-aside directories with committed records. Performs no I/O.
+  // The paths of the set-aside directories whose records may have been committed. Performs no I/O.
   std::vector<std::string> committed() const KZ_EXCLUDES(&LogSegments::mutex_);
   bool empty() const KZ_EXCLUDES(&LogSegments::mutex_);  // whether there is no set-aside data of any kind
   Status refresh() KZ_REQUIRES(&LogJobQueue::job_mutex_) KZ_EXCLUDES(&LogSegments::mutex_);  // lists the directory

@@ -65,15 +65,7 @@ void find_timestamp_stalls(const Log& log, int64_t now_ms, std::vector<StalledWo
 
 void find_lost_records(const Log& log, std::vector<StalledWork>& out) {
   const TopicPartition& tp = log.topic_partition();
-  const char* replay = kafka::is_internal_topic(tp.topic) ? "" : "`--replay` to produce them again or ";
-  for (const std::string& path : log.committed_set_aside()) {
-    out.push_back({StalledWork::Kind::kReplay, tp,
-                   fmt::format("{} lacks records that may have been acknowledged; they are saved in {}",
-                               partition_directory(tp), path),
-                   fmt::format("on that broker's host, list them with `kz set-aside {} --missing`, then use {}"
-                               "`--dismiss` to accept the loss",
-                               shell_quote_for_display(path), replay)});
-  }
+  for (const std::string& path : log.committed_set_aside()) out.push_back(replay_stall(tp, path));
   const std::vector<LogGap> gaps = log.gaps();
   if (const auto proven = std::ranges::find_if(gaps, &LogGap::proven); proven != gaps.end()) {
     out.push_back({StalledWork::Kind::kRepair, tp,
@@ -92,6 +84,16 @@ void find_lost_records(const Log& log, std::vector<StalledWork>& out) {
   }
   if (const std::vector<UnreadableSegment> unreadable = log.segments().unreadable(); !unreadable.empty())
     out.push_back({StalledWork::Kind::kRepair, tp, unreadable[0].failure.what(), unreadable[0].failure.remedy});
+}
+
+StalledWork replay_stall(const TopicPartition& tp, const std::string& path) {
+  const char* replay = kafka::is_internal_topic(tp.topic) ? "" : "`--replay` to produce them again or ";
+  return {StalledWork::Kind::kReplay, tp,
+          fmt::format("{} lacks records that may have been acknowledged; they are saved in {}", partition_directory(tp),
+                      path),
+          fmt::format("on that broker's host, list them with `kz set-aside {} --missing`, then use {}"
+                      "`--dismiss` to accept the loss",
+                      shell_quote_for_display(path), replay)};
 }
 
 StalledWork uncleanable_stall(const TopicPartition& tp, const std::string& error) {

@@ -6,6 +6,7 @@
 #include <boost/json.hpp>
 #include <utility>
 
+#include "core/admin/log_dirs.h"
 #include "core/admin/partitions/move_scheduler.h"
 #include "core/admin/partitions/rebalance_throttles.h"
 #include "core/admin/reassignments.h"
@@ -21,6 +22,26 @@ constexpr ExponentialBackoff kMovePollBackoff{.initial = ms(20), .max = ms(500)}
 std::unexpected<AdminError> rebalance_conflict(std::string message) {
   return std::unexpected(
       AdminError{AdminErrc::kIllegalState, kafka::ErrorCode::kReassignmentInProgress, std::move(message)});
+}
+
+// Set-aside records do not move with their replica, and would be lost with the broker's disk.
+Task<AdminResult<void>> check_nothing_set_aside(Client& client, std::vector<BrokerId> leaving) {
+  if (leaving.empty()) co_return AdminResult<void>();
+  DescribeLogDirsOptions options;
+  options.brokers = std::move(leaving);
+  options.partitions.emplace();
+  const BrokerLogDirs described = co_await describe_log_dirs(client, std::move(options));
+  for (const auto& entry : described) {
+    if (!entry.second) co_return std::unexpected(entry.second.error());
+    for (const LogDirDescription& dir : *entry.second) {
+      const auto found = std::ranges::find(dir.stalled, true, &StallReport::is_set_aside);
+      if (found == dir.stalled.end()) continue;
+      co_return std::unexpected(
+          AdminError::illegal_state(fmt::format("broker {} may have the only copy of some records: {}. First, {}",
+                                                entry.first, found->problem, found->advice)));
+    }
+  }
+  co_return AdminResult<void>();
 }
 
 std::unexpected<AdminError> taken_over() {
@@ -228,6 +249,9 @@ Task<AdminResult<RebalancePlan>> plan_rebalance(Client& client, RebalanceOptions
     co_return rebalance_conflict(fmt::format("another tool is reassigning partition {}", moving->partition.text()));
   }
   std::vector<BrokerId> live = snapshot.broker_ids();
+  std::vector<BrokerId> leaving = live;
+  std::erase_if(leaving, [&](BrokerId id) { return !options.decommission.contains(id); });
+  KZ_CO_RETURN_IF_ERROR(co_await check_nothing_set_aside(client, std::move(leaving)));
   KZ_CO_TRY(snapshot, co_await add_sizes(client, std::move(snapshot), std::move(live)));
   AdminResult<RebalancePlan> plan = compute_rebalance_plan(snapshot, options);
   if (plan && options.replication_factor) {

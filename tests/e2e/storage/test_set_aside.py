@@ -1,9 +1,13 @@
 """`kz set-aside --replay` restores the records that a partition lacks, and no others."""
 
 import contextlib
+import fcntl
 import gzip
 import itertools
+import json
+import os
 import shutil
+import signal
 import struct
 import time
 
@@ -21,7 +25,9 @@ GZIP, TRANSACTIONAL = 1, 16  # batch attributes
 
 @pytest.fixture(scope="module")
 def cluster(kz, tmp_path_factory):
-    with contextlib.closing(Cluster(kz, tmp_path_factory.mktemp("cluster"), ["kz"])) as created:
+    with contextlib.closing(
+        Cluster(kz, tmp_path_factory.mktemp("cluster"), ["kz"], "log.cleaner.backoff.ms=100\n")
+    ) as created:
         yield created
 
 
@@ -54,6 +60,11 @@ def prepare(cluster, stored, saved, *configs, first_saved=0):
     return topic, directory
 
 
+def copy_of(directory):
+    """Returns a second directory with these records, as another replica has."""
+    return shutil.copytree(directory, directory.with_name(directory.name + "-2"))
+
+
 @pytest.mark.parametrize(
     "stored, saved, policy, first_saved, missing",
     [
@@ -63,16 +74,105 @@ def prepare(cluster, stored, saved, *configs, first_saved=0):
         ("x=0@0 a=new@9 b=2@1", "a=old@0 b=1@1 b=2@1 c=3@2", "compact", 0, "3"),
         ("a=older@0", "a=old@1", "compact", 1, "old"),
         ("a=older@0 b=new@0 c=1@0", "a=old@0 b=old@0 c=1@0 c=2@0", "compact", 1, "old 2"),
+        ("x=0@0 a=new@-9", "a=old@1 b=1@2", "compact", 1, "1"),
     ],
-    ids=["retried at another offset", "equal records", "beyond the end", "superseded keys", "older key", "same time"],
+    ids=[
+        "retried at another offset",
+        "equal records",
+        "beyond the end",
+        "superseded keys",
+        "older key",
+        "same time",
+        "later with an older time",
+    ],
 )
 def test_replay_produces_each_missing_record_once(cluster, stored, saved, policy, first_saved, missing):
     topic, directory = prepare(cluster, stored, saved, f"cleanup.policy={policy}", first_saved=first_saved)
     before = cluster.tool("consume", topic, check=0).stdout.split()
     assert cluster.tool("set-aside", directory, "--missing", "-o", "value", check=0).stdout.split() == missing.split()
-    for _ in range(2):
-        cluster.tool("set-aside", directory, "--replay", check=0)
+    for each in (directory, copy_of(directory), directory):
+        cluster.tool("set-aside", each, "--replay", check=0)
         assert cluster.tool("consume", topic, check=0).stdout.split() == before + missing.split()
+
+
+def test_replay_recognizes_records_whose_time_the_broker_has_set(cluster):
+    topic, directory = prepare(cluster, "a=1@0", "a=1@0 a=1@1 b=2@2", "message.timestamp.type=LogAppendTime")
+    for each in (directory, copy_of(directory)):
+        cluster.tool("set-aside", each, "--replay", check=0)
+        assert cluster.tool("consume", topic, check=0).stdout.split() == ["1", "1", "2"]
+
+
+def delete_records(cluster, topic, offset):
+    request = cluster.dir / "delete.json"
+    request.write_text(json.dumps({"version": 1, "partitions": [dict(topic=topic, partition=0, offset=offset)]}))
+    cluster.tool("delete-records", "--offset-json-file", request, check=0)
+
+
+@pytest.mark.parametrize("first_saved", [1, 50])
+def test_replay_does_not_bring_back_what_was_replayed_and_then_deleted(cluster, first_saved):
+    topic, directory = prepare(cluster, "a=1@0", "b=2@1 c=3@2", first_saved=first_saved)
+    cluster.tool("set-aside", directory, "--replay", check=0)
+    delete_records(cluster, topic, -1)
+    assert "Produced 0 records" in cluster.tool("set-aside", directory, "--replay", check=0).stdout
+
+
+@pytest.mark.parametrize("deleted_before, values", [(1, "new 2 3"), (2, "")])
+def test_replay_leaves_out_records_that_are_older_than_deleted_ones(cluster, deleted_before, values):
+    topic, tail = prepare(cluster, "a=1@0 x=new@5", "b=2@1 c=3@2", first_saved=1)
+    directory = tail.rename(tail.with_name("set-aside-offsets-1-3"))
+    delete_records(cluster, topic, deleted_before)
+    cluster.tool("set-aside", directory, "--replay", check=0)
+    assert cluster.tool("consume", topic, check=0).stdout.split() == values.split()
+    assert directory.exists() == (not values)  # what was left out stays reported
+
+
+def test_replay_leaves_out_records_that_were_deleted_before_they_were_saved(cluster):
+    topic, tail = prepare(cluster, "", "a=1@0 b=2@1")
+    cluster.tool("set-aside", tail.rename(tail.with_name("set-aside-tail-1-2")), "--replay", check=0)
+    assert cluster.tool("consume", topic, check=0).stdout == "2\n"
+
+
+def test_replay_does_not_bring_back_a_key_whose_tombstone_has_expired(cluster):
+    compacted = "cleanup.policy=compact", "delete.retention.ms=0", "segment.ms=1", "min.cleanable.dirty.ratio=0"
+    topic, directory = prepare(cluster, "kept=0@0", "gone=1@1 kept=2@2", *compacted, first_saved=1)
+    cluster.tool("produce", topic, "--key", "gone", "--tombstone", check=0)
+
+    def tombstone_is_gone():
+        cluster.tool("produce", topic, "--key", "filler", input="x\n", check=0)
+        return "gone" not in cluster.tool("consume", topic, "-o", "jsonl", check=0).stdout
+
+    kzlib.wait_for("the tombstone to expire", tombstone_is_gone)
+    assert cluster.tool("set-aside", directory, "--missing", "-o", "value", check=0).stdout == "2\n"
+
+
+def test_only_one_process_replays_a_directory(cluster):
+    topic, directory = prepare(cluster, "", "a=1@0")
+    other = os.open(directory, os.O_RDONLY)
+    fcntl.flock(other, fcntl.LOCK_EX)
+    assert "another process is replaying" in cluster.tool("set-aside", directory, "--replay", check=1).stderr
+    os.close(other)
+    assert cluster.tool("consume", topic, check=0).stdout == ""
+
+
+def test_replay_waits_for_the_records_of_an_interrupted_one(kz, tmp_path):
+    with contextlib.closing(Cluster(kz, tmp_path, ["kz", "kz"])) as pair:
+        leader, follower = pair.brokers
+        pair.tool("topics", "--create", "--topic", "t", "--replica-assignment", "0:1", check=0)
+        pair.wait_in_sync("t")
+        directory = leader.data / "t-0" / "set-aside-tail-0-1"
+        directory.mkdir()
+        (directory / f"{0:020}.log").write_bytes(batch("a=1@0"))
+        follower.process.kill(signal.SIGSTOP)
+
+        replay = [kz, "set-aside", directory, "--replay", "-b", f"127.0.0.1:{leader.port}"]
+        first = kzlib.Process(replay, tmp_path / "first.log")
+        kzlib.wait_for("the leader to store the record", lambda: pair.logs("t", 0)[0])
+        first.stop(signal.SIGKILL)
+        second = kzlib.Process(replay, tmp_path / "second.log")
+        kzlib.wait_for("the second replay to wait", lambda: "waiting until the replicas" in second.output())
+        follower.process.kill(signal.SIGCONT)
+        assert second.wait_for_exit() == 0
+        assert pair.tool("consume", "t", check=0).stdout == "1\n"
 
 
 def test_replay_compresses_a_record_that_fits_the_topic_only_then(cluster):

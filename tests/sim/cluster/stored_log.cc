@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "storage/kafka/kept_set_aside.h"
+
 namespace kz::sim {
 
 std::vector<std::string> files_below(SimDisk& disk, const std::string& directory) {
@@ -72,8 +74,10 @@ std::vector<std::string> log_directories(SimDisk& disk, const TopicPartition& tp
 std::set<std::string> directories_with_records(SimDisk& disk, const TopicPartition& tp) {
   std::set<std::string> out;
   for (const std::string& path : files_below(disk, "")) {
-    if (path.contains("/" + tp.text()) && path.contains(".log") && !path.contains("-delete/"))
-      out.insert(storage::parent_directory(path));
+    const std::string directory = storage::parent_directory(path);
+    const bool is_deleted =
+        path.contains("-delete/") || storage::parse_kept_directory(directory.substr(directory.rfind('/') + 1));
+    if (path.contains("/" + tp.text()) && path.contains(".log") && !is_deleted) out.insert(directory);
   }
   return out;
 }

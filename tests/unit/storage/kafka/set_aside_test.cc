@@ -2,6 +2,7 @@
 #include <doctest/doctest.h>
 
 #include "storage/kafka/names.h"
+#include "storage/kafka/refetched_set_aside.h"
 #include "tests/unit/storage/kafka/manager_fixture.h"
 #include "tests/unit/storage/watched_fs.h"
 #include "tests/unit/temp_dir.h"
@@ -102,21 +103,87 @@ TEST_CASE("recovery saves the valid batches after a corrupt one, wherever the co
       const std::string later = f.disk.contents(f.dir + second);
       f.disk.flip_bit(f.dir + first, static_cast<int64_t>(size + corrupt_byte), 3);
       REQUIRE(f.disk.remove(f.dir + "/00000000000000000000.index"));
-      CHECK(f.load(false, flushed ? 6 : 0)->log_end_offset() == (flushed ? 6 : 1));
+      const auto recovered = f.load(false, flushed ? 6 : 0);
+      CHECK(recovered->log_end_offset() == (flushed ? 6 : 1));
       f.disk.power_loss();
       const std::string saved = f.dir + (flushed ? "/set-aside-tail-2-4-recovery" : "/set-aside-tail-2-6-recovery");
       CHECK(f.disk.contents(saved + first) == rest);
       if (!flushed) CHECK(f.disk.contents(saved + second) == later);
 
-      // No other replica may have them, so they stay as long as the topic would have kept them.
-      const int64_t year_later_ms = kTime + int64_t{365} * 24 * 3600 * 1000;
+      // No other replica may have them, so they are reported and do not expire.
+      CHECK(recovered->committed_set_aside() == std::vector{saved});
       REQUIRE(f.disk.set_modified(saved, kTime));
-      REQUIRE(storage::expire_set_aside(f.disk, f.dir, year_later_ms, std::nullopt, 0));
+      REQUIRE(storage::expire_set_aside(f.disk, f.dir, kTime + f.config.retention_ms + 1, f.config));
       CHECK(f.disk.present(saved));
-      REQUIRE(storage::expire_set_aside(f.disk, f.dir, year_later_ms, 1000, std::nullopt));
-      CHECK_FALSE(f.disk.present(saved));
     }
   }
+}
+
+TEST_CASE("what recovery has saved is no longer reported once the log has the same batches again") {
+  const auto batch_at = [](Offset offset, int64_t timestamp = kTime) {
+    return batch_of(1, timestamp, {.base_offset = offset, .leader_epoch = 0});
+  };
+  for (const bool same : {true, false}) {
+    LogFixture f;
+    std::set<std::string> compared;
+    auto log = f.create();
+    for (Offset offset = 0; offset < 4; ++offset) REQUIRE(follow(*log, batch_at(offset)));
+    f.disk.flip_bit(f.dir + "/00000000000000000000.log", static_cast<int64_t>(batch_at(0).size() + 70), 3);
+    log = f.load(false);
+    storage::dismiss_refetched_set_aside(f.disk, *log, compared);
+    REQUIRE(f.disk.present(f.dir + "/set-aside-tail-2-4-recovery"));
+
+    for (Offset offset = 1; offset < 4; ++offset)
+      REQUIRE(follow(*log, batch_at(offset, same || offset < 3 ? kTime : kTime + 1)));
+    log->set_high_watermark(4);
+    storage::dismiss_refetched_set_aside(f.disk, *log, compared);
+    log->refresh_set_aside();
+    CHECK(log->committed_set_aside().empty() == same);
+    CHECK(f.disk.present(f.dir + "/set-aside-tail-2-4") == same);
+  }
+}
+
+TEST_CASE("the name of a set-aside directory excludes the records that had been deleted") {
+  CommittedLogFixture f;
+  REQUIRE(f.log->set_log_start_offset(5));
+  REQUIRE(truncate(*f.log, 3));
+  CHECK(f.log->committed_set_aside() == std::vector{f.dir + "/set-aside-offsets-5-10"});
+}
+
+TEST_CASE("set-aside records outlive their replica until they are dismissed or their topic is deleted") {
+  ManagerFixture f;
+  const TopicPartition tp{"t", 0};
+  auto m = f.started({"/a"});
+  auto log = make(*m, tp);
+  REQUIRE(append(*log, batch_of(2)));
+  log->set_high_watermark(2);
+  REQUIRE(truncate(*log, 0));
+  REQUIRE(m->remove(tp));
+  log.reset();
+  m.reset();
+  f.disk.power_loss();
+
+  m = f.started({"/a"});
+  const std::string kept = "/a/t-0@set-aside-1";
+  const auto maintain = [&] {
+    f.wall += 2 * LogConfig().retention_ms;
+    m->enforce_retention(at(f.wall));
+    m->schedule(storage::Maintenance::kSetAside, at(f.wall));
+  };
+  maintain();
+  CHECK(m->all().empty());
+  CHECK_FALSE(f.disk.present(kept + "/00000000000000000000.log"));
+  CHECK(f.disk.contents(kept + "/set-aside-offsets-0-2/00000000000000000000.log").size() == batch_of(2).size());
+  REQUIRE(m->directories()[0].stalled.size() == 1);
+  CHECK(m->directories()[0].stalled[0].problem.ends_with(kept + "/set-aside-offsets-0-2"));
+
+  SUBCASE("dismissed") {
+    REQUIRE(f.disk.set_modified(storage::dismiss_set_aside(f.disk, kept + "/set-aside-offsets-0-2").value(), kTime));
+  }
+  SUBCASE("deleted") { m->topic_deleted("t"); }
+  maintain();
+  CHECK(m->directories()[0].stalled.empty());
+  CHECK_FALSE(f.disk.present(kept));
 }
 
 TEST_CASE("a log is not truncated while its committed records cannot be saved") {
