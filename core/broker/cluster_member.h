@@ -58,6 +58,9 @@ class ClusterMember : private ZkPort::Listener {
   ClusterMember(Broker& broker, ZkPort& zk, Executor& executor, Rng& rng, Host host = {});
   ~ClusterMember() override;
 
+  // Call it before load_configs(). The observer is called on the executor.
+  void observe_configs(ConfigObserver observer) { changes_.set_observer(std::move(observer)); }
+
   using Done = std::move_only_function<void(Fallible<void>)>;
   // Reads topic overrides, dynamic broker configuration, credentials, ACLs and delegation tokens from ZooKeeper. Call
   // it before the logs are loaded.

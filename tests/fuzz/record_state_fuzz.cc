@@ -1,11 +1,13 @@
-// Fuzzes the metadata files of a log directory: producer snapshots, leader epochs, offset checkpoints, meta.properties
-// and partition.metadata. Parsed values must round-trip. The first byte selects the file type.
+// Fuzzes the metadata files of a log directory: producer snapshots, leader epochs, offset checkpoints, meta.properties,
+// partition.metadata and the retention history. Parsed values must round-trip. The first byte selects the file type.
 #include <cstdint>
 #include <cstdlib>
 
+#include "core/config/retention_history.h"
 #include "core/log_state/checkpoint_text.h"
 #include "core/log_state/epoch_cache.h"
 #include "core/log_state/producer_state.h"
+#include "storage/kafka/kept_set_aside.h"
 #include "storage/kafka/meta_properties.h"
 #include "storage/kafka/names.h"
 #include "storage/kafka/partition_metadata.h"
@@ -19,7 +21,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const auto expect = [](bool ok) {
     if (!ok) std::abort();
   };
-  switch (data[0] % 6) {
+  switch (data[0] % 7) {
     case 0: {
       log_state::ProducerStateTable table;
       if (!table.load_snapshot(text, 0, INT64_MIN / 2)) break;
@@ -51,10 +53,18 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
         expect(again.has_value() && *again == *id);
       }
       break;
+    case 6:
+      if (const auto history = config::RetentionHistory::parse(text)) {
+        const auto again = config::RetentionHistory::parse(history->text());
+        expect(again.has_value() && again->text() == history->text());
+      }
+      break;
     default:
       if (const auto tp = storage::parse_partition_directory(text))
         expect(storage::parse_partition_directory(storage::partition_directory(*tp)) == tp);
       (void)storage::offset_of_file(text);
+      (void)storage::parse_kept_directory(text);
+      (void)storage::parse_set_aside_name(text);
       break;
   }
   return 0;

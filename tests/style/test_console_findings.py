@@ -19,7 +19,7 @@ SOURCES = [
     "storage/kafka/stalled_work.cc",
 ]
 # Only a few of the literals in these files are parts of findings.
-OTHER_SOURCES = ["core/broker/zk/zk_continuity.cc", "core/ports/log.h"]
+OTHER_SOURCES = ["cmd/server/kafka/retention_guard.cc", "core/broker/zk/zk_continuity.cc", "core/ports/log.h"]
 # The starts of literals that need no translation: parts of commands, and text that is never a finding on the overview.
 EXEMPT = (
     " --",

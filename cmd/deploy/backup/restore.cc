@@ -169,8 +169,8 @@ class Restore {
     });
     if (!is_later || 2 * with_data <= std::ssize(zookeeper_hosts_)) {
       warn("the latest retention settings may be lost with ZooKeeper's data",
-           "if you have raised a retention since the backup, the brokers will delete records: copy their log-dirs "
-           "first");
+           "the brokers keep the records that only the backup's settings would delete, and `kz status` then names the "
+           "command that puts the later settings back");
     }
     if (!is_later) return;
     if (const auto kept = snapshot_.keep_retention_of(*current); !kept.empty()) {

@@ -321,6 +321,11 @@ Task<Fallible<void>> BrokerServer::Impl::load() {
       if (config_listener_) config_listener_->reconfigure_limits();
     };
     member_ = std::make_unique<broker::ClusterMember>(*broker_, zookeeper_->port(), control_, rng_, std::move(host));
+    const auto on_read = [this](const std::string& entity, const broker::ZkStat& stat,
+                                const config::ConfigMap& values) {
+      storage_->observe_config(entity, {stat.czxid, stat.mzxid, stat.version}, values);
+    };
+    member_->observe_configs({on_read, [this](const std::string& topic) { storage_->topic_deleted(topic); }});
   });
 
   peers_->start(*member_, config::fetcher_threads(cores()));

@@ -3,6 +3,7 @@
 #include <cstdlib>
 
 #include "cmd/process/wall_clock.h"
+#include "cmd/server/kafka/retention_guard.h"
 #include "cmd/server/kafka/session_file.h"
 #include "core/base/age_clock.h"
 #include "core/base/lifetime.h"
@@ -45,7 +46,10 @@ class BrokerStorage::Impl {
     cleaner_ = std::make_shared<storage::LogCleaner>(fs, logs_, cleaner_options(config), seed);
   }
 
+  ~Impl() { logs_.drain(); }  // its jobs use retention_
+
   Fallible<void> load(const config::BrokerConfigs& configs, unsigned cores, size_t request_bytes_max) {
+    retention_.protect_logs();
     const auto config = configs.current();
     reconfigure(*config);  // loading drops expired producers
     storage::LogThreads threads{.cores = cores};
@@ -104,6 +108,7 @@ class BrokerStorage::Impl {
   void start(Executor& executor) {
     executor_ = &executor;
     ages_.read(executor.now());
+    retention_.start();
 
     using storage::Maintenance;
     const auto repeat = [this](Maintenance task, int64_t period_ms, std::optional<int64_t> first_ms = {}) {
@@ -127,6 +132,7 @@ class BrokerStorage::Impl {
       logs_.watch_disks();
       logs_.schedule(Maintenance::kDelayedDeletions, now);
       logs_.schedule(Maintenance::kActiveIndexes, now);
+      logs_.schedule(Maintenance::kRetentionHistory, now);
       logs_.schedule(Maintenance::kSetAside, now);
       logs_.schedule(Maintenance::kDiskSpace, now);
     });
@@ -138,10 +144,10 @@ class BrokerStorage::Impl {
 
   void stop(bool clean) {
     cleaner_->stop();
-    if (clean)
-      logs_.shutdown();
-    else
-      logs_.drain();
+    logs_.drain();
+    if (!clean) return;
+    retention_.close();
+    logs_.shutdown();
   }
 
   storage::FileSystem& fs_;
@@ -150,6 +156,7 @@ class BrokerStorage::Impl {
   log::Logger log_{"kafka.server.KafkaServer"};
   broker::EventTimer flushes_;
   storage::LogManager logs_;
+  RetentionGuard retention_{fs_, logs_, config_};
   // With log.cleaner.enable=false it has no workers, but still lowers its checkpoints when logs are truncated or
   // deleted.
   std::shared_ptr<storage::LogCleaner> cleaner_;
@@ -212,6 +219,7 @@ Fallible<std::unique_ptr<BrokerStorage>> BrokerStorage::open(storage::FileSystem
   auto impl = std::make_unique<Impl>(fs, config, seed, std::move(on_fatal));
   impl->embedded_zookeeper_ = embedded_zookeeper;
   KZ_RETURN_IF_ERROR(impl->logs_.open());
+  impl->retention_.open();
   return std::unique_ptr<BrokerStorage>(new BrokerStorage(std::move(impl)));
 }
 
@@ -252,6 +260,16 @@ Fallible<void> BrokerStorage::write_identity(const std::string& cluster_id, Brok
     return std::unexpected(storage::explain("meta.properties cannot be written", wrote.error()));
   }
   return {};
+}
+
+void BrokerStorage::observe_config(const std::string& entity, config::RetentionHistory::Version version,
+                                   const config::ConfigMap& values) {
+  impl_->retention_.observe(entity, version, values);
+}
+
+void BrokerStorage::topic_deleted(const std::string& topic) {
+  impl_->retention_.topic_deleted(topic);
+  impl_->logs_.topic_deleted(topic);
 }
 
 Fallible<void> BrokerStorage::load(const config::BrokerConfigs& configs, unsigned cores, size_t request_bytes_max) {

@@ -11,6 +11,7 @@
 #include "core/base/failure.h"
 #include "core/broker/metrics/event_timer.h"
 #include "core/config/dynamic_config.h"
+#include "core/config/retention_history.h"
 #include "core/ports/log.h"
 #include "storage/disk_pool.h"
 #include "storage/fs.h"
@@ -41,6 +42,11 @@ class BrokerStorage {
   // or -1 if there is none.
   Fallible<BrokerId> check_identity(const std::string& cluster_id, BrokerId configured);
   Fallible<void> write_identity(const std::string& cluster_id, BrokerId id);
+  // Call it before a configuration of a topic or of this broker is applied; see RetentionHistory. Performs no I/O.
+  void observe_config(const std::string& entity, config::RetentionHistory::Version version,
+                      const config::ConfigMap& values);
+  // Call it when the controller begins to delete a topic. Performs no I/O.
+  void topic_deleted(const std::string& topic);
   // Opens every log. Call it after the dynamic topic and broker configurations are loaded.
   // `request_bytes_max` is the size of the memory pool for requests that are being processed; 0 means no limit.
   Fallible<void> load(const config::BrokerConfigs& configs, unsigned cores, size_t request_bytes_max);

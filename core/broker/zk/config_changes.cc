@@ -153,6 +153,11 @@ Task<bool> ConfigChanges::reload_topics(const std::set<std::string>& topics) {
   return reload(std::move(entities));
 }
 
+void ConfigChanges::topic_deleted(const std::string& topic) {
+  known_.erase("topics/" + topic);
+  if (observer_.on_topic_deleted) observer_.on_topic_deleted(topic);
+}
+
 Task<bool> ConfigChanges::reload(Entities entities) {
   Nodes nodes = co_await read(entities);
   if (std::ranges::any_of(nodes, session_ended)) co_return false;
@@ -181,6 +186,9 @@ void ConfigChanges::apply_node(const ZkResult& node) {
   } else {
     known_.erase(entity);
   }
+  const bool applies_to_logs = entity.starts_with("topics/") || entity == "brokers/" + std::to_string(broker_) ||
+                               entity == std::string("brokers/") + zkpath::kDefaultEntity;
+  if (applies_to_logs && observer_.on_read) observer_.on_read(entity, node.ok() ? node.stat : ZkStat{}, *config);
   apply(entity, *config);
 }
 

@@ -10,6 +10,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/base/executor.h"
@@ -24,12 +25,20 @@
 
 namespace kz::broker {
 
+// Follows the configurations that apply to the logs: those of the topics and of this broker. Both members are optional.
+struct ConfigObserver {
+  // Called before a configuration is applied. `entity` is the path below /config. A missing znode has an empty stat.
+  std::function<void(const std::string& entity, const ZkStat& stat, const ConfigMap&)> on_read;
+  std::function<void(const std::string& topic)> on_topic_deleted;
+};
+
 class ConfigChanges final : private ZkPort::Listener {
  public:
   // entity_type: "topics", "brokers", "clients", "users" or "ips". `zk` and `executor` must outlive the object.
   using Apply = std::function<void(const std::string& entity_type, const std::string& entity, const ConfigMap&)>;
   ConfigChanges(BrokerId broker, ZkPort& zk, Executor& executor, Apply apply);
   ~ConfigChanges() override;
+  void set_observer(ConfigObserver observer) { observer_ = std::move(observer); }
 
   // Applies every stored configuration. Call it before the logs are loaded. After an error, the broker must not start.
   using Loaded = std::move_only_function<void(Fallible<void>)>;
@@ -43,7 +52,7 @@ class ConfigChanges final : private ZkPort::Listener {
   // Reloads topic configurations before their logs are created. Returns false if the session has ended.
   Task<bool> reload_topics(const std::set<std::string>& topics);
   // Forgets the topic's configuration, which must not apply to a new topic with the same name.
-  void topic_deleted(const std::string& topic) { known_.erase("topics/" + topic); }
+  void topic_deleted(const std::string& topic);
 
  private:
   using Entities = std::set<std::string>;  // paths below /config
@@ -70,6 +79,7 @@ class ConfigChanges final : private ZkPort::Listener {
   ZkPort& zk_;
   Executor& executor_;
   Apply apply_;
+  ConfigObserver observer_;
   log::Logger log_{"kafka.common.ZkNodeChangeNotificationListener"};
   ZkChangeNotifications notifications_;
   bool following_ = false;
