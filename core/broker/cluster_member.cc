@@ -9,6 +9,8 @@
 #include "core/kafka/config_resource.h"
 #include "core/kafka/internal_topics.h"
 #include "core/kafka/znode/paths.h"
+#include "core/text/host_port.h"
+#include "core/text/join.h"
 
 namespace kz::broker {
 namespace {
@@ -16,6 +18,22 @@ namespace {
 constexpr Duration kReplacedAfter = ms(300'000);
 constexpr const char* kReplacedMessage =
     "Another process took this broker's id more than five minutes ago. Restart this one if it should return";
+
+std::string lost_logs_message(const std::set<TopicPartition>& lost, const LogStore& store,
+                              const zkdata::BrokerNode& node) {
+  constexpr size_t kNamedMax = 20;
+  std::vector<TopicPartition> named(lost.begin(), lost.end());
+  std::ranges::stable_partition(named, [](const TopicPartition& tp) { return !kafka::is_internal_topic(tp.topic); });
+  named.resize(std::min(named.size(), kNamedMax));
+  const Endpoint own = node.endpoints.empty() ? Endpoint() : node.endpoints.front();
+  return fmt::format(
+      "This broker has lost the logs of {} partitions for which it was in sync: {}{}. They are not in {}. These "
+      "partitions stay offline until a replica with a log returns. Start the other replicas, or stop this broker and "
+      "mount its disk. If the records are gone, accept the loss with `{} --bootstrap-server {}`",
+      lost.size(), join(named, ", "), lost.size() > named.size() ? ", ..." : "",
+      join(store.directories(), ", ", &LogStore::DirInfo::path), kafka::kAcceptLostLogsCommand,
+      host_port_text(own.host, own.port));
+}
 
 // The controller's channel to the broker in the same process.
 class OwnChannel final : public BrokerChannel {
@@ -310,8 +328,9 @@ void ClusterMember::load_tokens(Done done) {
   });
 }
 
-void ClusterMember::join(std::vector<Endpoint> endpoints, Done done) {
+void ClusterMember::join(std::vector<Endpoint> endpoints, Done done, DiskEvidence disks) {
   broker_.mark_configured();
+  restart_fence_.set_evidence(std::move(disks));
   node_.id = broker_.id();
   node_.endpoints = std::move(endpoints);
   node_.rack = broker_.config().broker_rack;
@@ -331,7 +350,16 @@ void ClusterMember::join(std::vector<Endpoint> endpoints, Done done) {
   };
 
   // The restart fence runs when the broker id is free, just before the znode is created.
-  register_now(std::move(start), [this](Done fenced) { restart_fence_.run(expiry_wait(), std::move(fenced)); });
+  register_now(std::move(start), [this](Done fenced) { pass_fence(std::move(fenced)); });
+}
+
+void ClusterMember::pass_fence(Done done) {
+  restart_fence_.run(expiry_wait(), [this, d = std::move(done)](Fallible<void> fenced) mutable {
+    const std::set<TopicPartition>& lost = restart_fence_.lost();
+    broker_.replicas().absent_logs().set_lost(lost);
+    if (fenced && !lost.empty()) log_.error("{}", lost_logs_message(lost, broker_.replicas().store(), node_));
+    d(std::move(fenced));
+  });
 }
 
 // Re-encrypts the stored passwords with password.encoder.secret by applying an empty configuration change.
@@ -404,7 +432,7 @@ void ClusterMember::register_again(std::move_only_function<void(Fallible<void>)>
       // restarts, the id is free for a moment, and this broker must not take it with its old logs.
       if (replaced()) return prepared(failure(kReplacedMessage));
       // The other process may have led or joined ISRs, which a controller must revoke first.
-      restart_fence_.run(expiry_wait(), std::move(prepared));
+      pass_fence(std::move(prepared));
     });
   };
   registration_.find_cluster_id_again(broker_.cluster_id(), std::move(on_found));

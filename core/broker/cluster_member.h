@@ -68,7 +68,7 @@ class ClusterMember : private ZkPort::Listener {
   // Passes the RestartFence, registers the broker, watches /config/changes and enters the controller
   // election. `endpoints` are the advertised listeners with their bound ports. `done` is called after the registration
   // and does not wait for the election.
-  void join(std::vector<Endpoint> endpoints, Done done);
+  void join(std::vector<Endpoint> endpoints, Done done, DiskEvidence disks = {});
   // The longest time that join() spends waiting for sessions to expire.
   Duration join_wait_max() const { return 2 * expiry_wait(); }
   // Updates the registration after the listeners changed, which informs clients and other brokers.
@@ -115,6 +115,7 @@ class ClusterMember : private ZkPort::Listener {
   void check_replication_later(std::vector<std::string> logged);
   void leadership_changed(const ReplicaManager::LeadershipChange& change);
   void attempt_controlled_shutdown(int tries, TimePoint retry_until, std::move_only_function<void()> done);
+  void pass_fence(Done done);
   void register_again(std::move_only_function<void(Fallible<void>)> done);
   void watch_registration();
   void registration_deleted();

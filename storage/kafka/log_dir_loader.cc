@@ -30,6 +30,16 @@ void load_failed(LogDirectory& d, const Error& error, std::string_view doing) {
   d.take_offline(explain(fmt::format("Error while {} in dir {}", doing, d.path()), error).text());
 }
 
+// A directory that has nothing but indexes and small files of metadata is no log. Loading it would create an empty one.
+bool remove_if_emptied(FileSystem& fs, const std::string& dir) {
+  const auto is_derived = [](const std::string& name) {
+    return name == kEpochCheckpointName || name == kPartitionMetadataName || name.ends_with("index") ||
+           name.ends_with(kSnapshotSuffix);
+  };
+  const auto names = fs.list(dir);
+  return names && std::ranges::all_of(*names, is_derived) && fs.remove_tree(dir);
+}
+
 // Returns a text such as "3 segments, 1200 bytes".
 std::string describe_segment_files(FileSystem& fs, const std::string& dir) {
   int count = 0;
@@ -109,7 +119,7 @@ bool LogDirLoader::load(LogDirectory& d, const LogThreads& threads, const OnLoad
   };
 
   // The clean shutdown marker lists the logs that were complete, which means that they had lost no record since their
-  // replica last led or followed. After a crash there is no marker, and no log counts as complete.
+  // replica last led. After a crash there is no marker, and no log counts as complete.
   const CompleteLogs complete = read_clean_shutdown(fs_, d.path());
   // Remove the marker durably before anything else changes, so that a crash from here on triggers recovery.
   const Status unmarked = fs_.remove(d.path() + "/" + kCleanShutdownName);
@@ -129,8 +139,24 @@ bool LogDirLoader::load(LogDirectory& d, const LogThreads& threads, const OnLoad
   const auto high_watermarks = read_checkpoint(fs_, d.path(), kHighWatermarkCheckpoint);
   if (!high_watermarks) return failed(high_watermarks.error(), "reading checkpoints");
 
-  const auto found = find_logs(d, std::move(*names));
+  // A log that has records according to a checkpoint has vanished, unless it is here or was deleted on purpose.
+  log_state::OffsetCheckpoint vanished;
+  for (const auto* checkpoint : {&*recovery_points, &*log_starts, &*high_watermarks}) {
+    for (const auto& [tp, offset] : *checkpoint) {
+      if (offset > 0) vanished[tp] = offset;
+    }
+  }
+  for (const std::string& name : *names) {
+    if (const auto deleted = parse_deleted_directory(name)) vanished.erase(*deleted);
+  }
+
+  auto found = find_logs(d, std::move(*names));
   if (!found) return failed(found.error(), "listing");
+  std::erase_if(*found, [&](const FoundLog& log) {
+    return vanished.contains(log.tp) && !log.is_future && remove_if_emptied(fs_, d.path() + "/" + log.name);
+  });
+  for (const FoundLog& log : *found) vanished.erase(log.tp);
+  d.set_vanished_logs(std::move(vanished));
 
   // The checkpoints may name a log that is no longer here. Marking them makes LogDirectory::create() rewrite them
   // first, so that a new log with that name does not inherit the offsets.

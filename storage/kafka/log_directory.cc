@@ -181,7 +181,7 @@ void LogDirectory::close() {
   }
 
   // The marker lets the next startup skip recovery. It also lists the complete logs with their end offsets. A log is
-  // complete if it has lost no record since its replica last led or followed.
+  // complete if it has lost no record since its replica last led.
   CompleteLogs complete;
   for (const auto& log : logs) {
     const CompleteLog entry{log->completeness(), log->log_end_offset()};
@@ -214,6 +214,25 @@ Status LogDirectory::check_no_segments(const std::string& log_path) {
   return {};
 }
 
+Status LogDirectory::replace_stale_checkpoints() {
+  if (!stale_checkpoints_.exchange(false)) return {};
+  const Status written = write_checkpoints(CheckpointKind::kAll);
+  if (written) return {};
+  stale_checkpoints_ = true;
+  report_error(written.error(), "Error while writing checkpoints in dir " + path_);
+  return written;
+}
+
+void LogDirectory::set_vanished_logs(log_state::OffsetCheckpoint logs) {
+  MutexLock lock(checkpoint_mutex_);
+  if (std::exchange(vanished_logs_, std::move(logs)) != vanished_logs_) stale_checkpoints_ = true;
+}
+
+log_state::OffsetCheckpoint LogDirectory::vanished_logs() {
+  MutexLock lock(checkpoint_mutex_);
+  return vanished_logs_;
+}
+
 Result<std::shared_ptr<Log>> LogDirectory::create(const std::string& name, const TopicPartition& tp,
                                                   const LogConfig& config, kafka::Uuid topic_id,
                                                   int64_t producer_expiration_ms) {
@@ -223,13 +242,10 @@ Result<std::shared_ptr<Log>> LogDirectory::create(const std::string& name, const
   const std::string log_path = path_ + "/" + name;
 
   // After a crash, the checkpointed offsets of an earlier log with this name would be applied to the new one.
-  if (stale_checkpoints_.exchange(false)) {
-    if (auto ok = write_checkpoints(CheckpointKind::kAll); !ok) {
-      stale_checkpoints_ = true;
-      report_error(ok.error(), "Error while writing checkpoints in dir " + path_);
-      return std::unexpected(ok.error());
-    }
-  }
+  MutexLock checkpointing(checkpoint_mutex_);
+  if (vanished_logs_.erase(tp) > 0) stale_checkpoints_ = true;
+  checkpointing.unlock();
+  KZ_RETURN_IF_ERROR(replace_stale_checkpoints());
 
   // The next attempt may choose another log directory. A failure must therefore not leave the new directory behind, or
   // the next startup would find the partition twice and refuse to go on.
@@ -304,6 +320,9 @@ Status LogDirectory::schedule_deletion(Log& log, const std::string& name) {
 
 void LogDirectory::remove_tree_after(int64_t delay_ms, const std::string& tree) {
   environment_->schedule_after(delay_ms, [this, tree] {
+    // Once the tree is gone, a checkpoint that still lists its log would claim that the log is lost. A full disk must
+    // get its space back anyway.
+    if (!offline_) (void)replace_stale_checkpoints();
     if (auto ok = fs_.remove_tree(tree); !ok) log_.warn("{}", explain("Cannot remove " + tree, ok.error()));
   });
 }
@@ -312,7 +331,7 @@ Status LogDirectory::write_checkpoints(CheckpointKind kind) {
   MutexLock one_writer(checkpoint_mutex_);
   log_state::OffsetCheckpoint recovery_points;
   log_state::OffsetCheckpoint log_starts;
-  log_state::OffsetCheckpoint high_watermarks;
+  log_state::OffsetCheckpoint high_watermarks = vanished_logs_;
   const auto due = [kind](CheckpointKind k) { return kind == CheckpointKind::kAll || kind == k; };
 
   std::vector<std::pair<std::shared_ptr<Log>, Offset>> covered;  // with their log start offsets

@@ -87,6 +87,10 @@ class LogDirectory {
   void remove_due(int64_t wall_ms) { delayed_deletions_.run_due(wall_ms); }
   void checkpoint(CheckpointKind kind = CheckpointKind::kAll);
   void mark_checkpoints_stale() { stale_checkpoints_ = true; }  // they may name a log that is no longer here
+  // The logs for which a checkpoint listed records at startup, but which were not here. They stay in the checkpoint of
+  // high watermarks until they are created or this is set again, so that a failed start does not erase the evidence.
+  void set_vanished_logs(log_state::OffsetCheckpoint logs) KZ_EXCLUDES(checkpoint_mutex_);
+  log_state::OffsetCheckpoint vanished_logs() KZ_EXCLUDES(checkpoint_mutex_);
   // Runs `work` on the maintenance thread, unless `task` is still queued there.
   void schedule(Maintenance task, std::function<void()> work);
 
@@ -109,6 +113,7 @@ class LogDirectory {
  private:
   bool submit(DiskPool& pool, DiskPool::Job job);
   Status check_no_segments(const std::string& log_path);
+  Status replace_stale_checkpoints() KZ_EXCLUDES(checkpoint_mutex_);
   Status write_checkpoints(CheckpointKind kind) KZ_EXCLUDES(checkpoint_mutex_);
   Duration longest_disk_wait() const;
   std::optional<StalledWork> stalled_disk() const;
@@ -137,6 +142,7 @@ class LogDirectory {
   std::atomic<bool> stale_checkpoints_{false};
   Mutex checkpoint_mutex_;
   CheckpointWriter checkpoints_ KZ_GUARDED_BY(checkpoint_mutex_);
+  log_state::OffsetCheckpoint vanished_logs_ KZ_GUARDED_BY(checkpoint_mutex_);
   mutable Mutex mutex_;
   std::pair<int64_t, int64_t> space_ KZ_GUARDED_BY(mutex_){-1, -1};  // total and usable bytes
   std::vector<StalledWork> stalled_logs_ KZ_GUARDED_BY(mutex_);

@@ -497,6 +497,18 @@ Fallible<void> LogManager::open() {
   return {};
 }
 
+std::set<TopicPartition> LogManager::vanished_logs() const {
+  std::set<TopicPartition> out;
+  for (const auto& d : directories_) {
+    for (const auto& [tp, offset] : d->vanished_logs()) out.insert(tp);
+  }
+  return out;
+}
+
+void LogManager::forget_vanished_logs() {
+  for (const auto& d : directories_) d->set_vanished_logs({});
+}
+
 LogConfig LogManager::config_for(const std::string& topic) const {
   return config_of ? config_of(topic) : options_.defaults;
 }

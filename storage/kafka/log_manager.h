@@ -71,6 +71,10 @@ class LogManager final : public LogStore {
   void remove_due(int64_t wall_ms);
   // Returns true if every online directory had the clean shutdown marker.
   bool was_clean() const { return was_clean_; }
+  // The logs that load() did not find in a directory whose checkpoints list records for them. The checkpoints keep
+  // listing them until forget_vanished_logs().
+  std::set<TopicPartition> vanished_logs() const;
+  void forget_vanished_logs();
   // FileLock::identity() of the first log directory; empty if it is not locked.
   std::string lock_identity() const { return directories_.front()->lock_identity(); }
   std::vector<std::shared_ptr<Log>> current_logs() const KZ_EXCLUDES(mutex_);

@@ -35,10 +35,10 @@ std::string deleted_directory_name(const TopicPartition& tp, Rng& rng) {
   return tp.topic.substr(0, std::min(tp.topic.size(), kNameBytesMax - tail.size())) + tail;
 }
 
-bool is_deleted_directory(std::string_view name) {
+std::optional<TopicPartition> parse_deleted_directory(std::string_view name) {
   const size_t dot = name.rfind('.');
-  return name.ends_with(kDeleteDirectorySuffix) && dot != std::string_view::npos &&
-         parse_partition_directory(name.substr(0, dot));
+  if (!name.ends_with(kDeleteDirectorySuffix) || dot == std::string_view::npos) return std::nullopt;
+  return parse_partition_directory(name.substr(0, dot));
 }
 
 std::string future_directory_name(const TopicPartition& tp, Rng& rng) {

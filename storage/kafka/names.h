@@ -25,6 +25,7 @@ inline constexpr const char* kUnfinishedSuffix = ".unfinished.deleted";
 inline constexpr const char* kEpochCheckpointName = "leader-epoch-checkpoint";
 inline constexpr const char* kPartitionMetadataName = "partition.metadata";
 inline constexpr const char* kCleanShutdownName = ".kafka_cleanshutdown";
+inline constexpr const char* kDirectoryIdName = ".kz_directory_id";
 inline constexpr const char* kLockName = ".lock";
 inline constexpr size_t kNameBytesMax = 255;
 
@@ -40,7 +41,8 @@ std::optional<TopicPartition> parse_partition_directory(std::string_view name);
 std::string partition_directory(const TopicPartition& tp);
 // Returns "topic-partition.<32 hex>-delete". The topic name is shortened if the result would exceed 255 bytes.
 std::string deleted_directory_name(const TopicPartition& tp, Rng& rng);
-bool is_deleted_directory(std::string_view name);  // the suffix alone proves nothing
+std::optional<TopicPartition> parse_deleted_directory(std::string_view name);  // the suffix alone proves nothing
+inline bool is_deleted_directory(std::string_view name) { return parse_deleted_directory(name).has_value(); }
 // Returns "topic-partition.<32 hex>-future", the directory of a future replica (KIP-113). For topic names longer than
 // about 200 bytes, the result exceeds kNameBytesMax.
 std::string future_directory_name(const TopicPartition& tp, Rng& rng);

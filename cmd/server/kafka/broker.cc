@@ -392,8 +392,8 @@ broker::Services BrokerServer::Impl::services() {
 Task<Fallible<void>> BrokerServer::Impl::join() {
   report_waiting(fmt::format("the registration of broker {} in ZooKeeper", id_));
   KZ_CO_RETURN_IF_ERROR(co_await zookeeper_->take_over());
-  const auto begin = [this](auto done) {
-    member_->join(listeners_->advertised(*configs_->current()), std::move(done));
+  const auto begin = [this, disks = storage_->disk_evidence()](auto done) {
+    member_->join(listeners_->advertised(*configs_->current()), std::move(done), disks);
   };
   auto joining = zookeeper_->call<void>("registration", begin, member_->join_wait_max());
   KZ_CO_RETURN_IF_ERROR(co_await joining);

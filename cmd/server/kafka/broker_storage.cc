@@ -10,12 +10,14 @@
 #include "core/bytes/siphash.h"
 #include "core/config/owner_file.h"
 #include "core/text/join.h"
+#include "core/text/text.h"
 #include "net/reactor.h"
 #include "storage/disk_pool.h"
 #include "storage/file_error.h"
 #include "storage/kafka/cleaner.h"
 #include "storage/kafka/log_manager.h"
 #include "storage/kafka/meta_properties.h"
+#include "storage/kafka/names.h"
 
 namespace kz::server {
 namespace {
@@ -39,7 +41,11 @@ class BrokerStorage::Impl {
  public:
   Impl(storage::FileSystem& fs, const config::KafkaConfig& config, uint64_t seed,
        std::function<void(const std::string&)> on_fatal)
-      : fs_(fs), config_(config), on_fatal_(std::move(on_fatal)), logs_(fs, options_of(config, seed)) {
+      : fs_(fs),
+        config_(config),
+        on_fatal_(std::move(on_fatal)),
+        logs_(fs, options_of(config, seed)),
+        directory_ids_(siphash({seed, 1}, {}).first) {
     logs_.on_directory_failed = [this](const std::string& directory, const std::string& why) {
       directory_failed(directory, why);
     };
@@ -83,6 +89,16 @@ class BrokerStorage::Impl {
       if (!d.offline) dirs.push_back(d.path);
     }
     return dirs;
+  }
+
+  // Returns an empty text if the id can be neither read nor stored, as on a full disk.
+  std::string directory_id(const std::string& dir) {
+    const std::string path = dir + "/" + storage::kDirectoryIdName;
+    const auto stored = fs_.read_file(path);
+    if (!stored && stored.error().code != Errc::kNotFound) return {};
+    if (const auto id = kafka::Uuid::parse(trim(stored.value_or("")))) return id->to_string();
+    const std::string id = kafka::Uuid::random(directory_ids_).to_string();
+    return fs_.write_atomically(path, id + "\n") ? id : "";
   }
 
   // Schedules a periodic task. It runs on the executor, and must leave all file access to the disk threads.
@@ -161,6 +177,7 @@ class BrokerStorage::Impl {
   // deleted.
   std::shared_ptr<storage::LogCleaner> cleaner_;
   bool embedded_zookeeper_ = false;
+  Rng directory_ids_;
 
  private:
   storage::LogManagerOptions options_of(const config::KafkaConfig& config, uint64_t seed) {
@@ -254,7 +271,19 @@ Fallible<BrokerId> BrokerStorage::check_identity(const std::string& cluster_id, 
   return stored.broker_id.value_or(-1);
 }
 
+broker::DiskEvidence BrokerStorage::disk_evidence() {
+  const std::vector<std::string> online = impl_->online();
+  broker::DiskEvidence out{.has_offline_directory = online.size() < impl_->logs_.directories().size(),
+                           .checkpointed = impl_->logs_.vanished_logs()};
+  for (const std::string& dir : online) {
+    out.has_new_directory |= !impl_->fs_.exists(dir + "/" + storage::kMetaPropertiesName);
+    out.directory_ids.push_back(impl_->directory_id(dir));
+  }
+  return out;
+}
+
 Fallible<void> BrokerStorage::write_identity(const std::string& cluster_id, BrokerId id) {
+  impl_->logs_.forget_vanished_logs();
   const storage::MetaProperties meta{id, cluster_id, impl_->embedded_zookeeper_};
   if (auto wrote = storage::write_meta_properties(impl_->fs_, impl_->online(), meta, wall_ms()); !wrote) {
     return std::unexpected(storage::explain("meta.properties cannot be written", wrote.error()));

@@ -10,6 +10,7 @@
 #include "core/base/executor.h"
 #include "core/base/failure.h"
 #include "core/broker/metrics/event_timer.h"
+#include "core/broker/partition_election/disk_evidence.h"
 #include "core/config/dynamic_config.h"
 #include "core/config/retention_history.h"
 #include "core/ports/log.h"
@@ -41,6 +42,9 @@ class BrokerStorage {
   // Checks meta.properties against ZooKeeper's cluster id and the configured broker id. Returns the stored broker id,
   // or -1 if there is none.
   Fallible<BrokerId> check_identity(const std::string& cluster_id, BrokerId configured);
+  // Gives each log directory an id if it has none. Call it after load(), and before write_identity().
+  broker::DiskEvidence disk_evidence();
+  // Call it when the broker has registered, and ZooKeeper therefore knows which logs are lost.
   Fallible<void> write_identity(const std::string& cluster_id, BrokerId id);
   // Call it before a configuration of a topic or of this broker is applied; see RetentionHistory. Performs no I/O.
   void observe_config(const std::string& entity, config::RetentionHistory::Version version,
