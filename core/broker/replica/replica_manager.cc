@@ -200,7 +200,6 @@ bool all_online(const LogStore& store) {
 
 // Records in the log what a follower of this leader may assume about its own records.
 void prepare_to_follow(PartitionLog& log, const LeaderAndIsrPartition& requested) {
-  if (!log.completeness().is_complete()) log.set_completeness(kafka::LogCompleteness::as_follower());
   // The leader may lack committed records if it was elected without proof, or if ZooKeeper went back in time.
   const LeaderEpoch own = log.latest_epoch();
   if (requested.lossy_epoch) log.distrust_high_watermark(own < *requested.lossy_epoch || own > requested.leader_epoch);
