@@ -38,10 +38,17 @@ class AbsentLogs {
       s.failed.insert(tp);
     });
   }
-  // The log exists now, or the replica has been deleted.
+  // The log was created outside the ISR. It proves nothing while it is empty, because its leader may be dead already.
+  void created_as_copy(const TopicPartition& tp) {
+    state_.with([&](State& s) { s.copies.insert(tp); });
+  }
+  bool is_copy(const TopicPartition& tp) const {
+    return state_.with([&](const State& s) { return s.copies.contains(tp); });
+  }
+  // The log exists now, its replica is in the ISR, or the replica has been deleted.
   void forget(const TopicPartition& tp) {
     state_.with([&](State& s) {
-      for (auto* partitions : {&s.lost, &s.deferred, &s.failed}) partitions->erase(tp);
+      for (auto* partitions : {&s.lost, &s.deferred, &s.failed, &s.copies}) partitions->erase(tp);
     });
   }
 
@@ -55,7 +62,7 @@ class AbsentLogs {
 
  private:
   struct State {
-    std::set<TopicPartition> lost, deferred, failed;
+    std::set<TopicPartition> lost, deferred, failed, copies;
   };
   Guarded<State> state_;
 };

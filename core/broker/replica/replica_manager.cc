@@ -247,6 +247,7 @@ ErrorCode ReplicaManager::apply_one(const LeaderAndIsrPartition& requested, Lead
   const bool leads_with_invalid_isr = requested.leader == self_ && std::ranges::count(requested.isr, self_) != 1;
   if (listed_twice || leads_with_invalid_isr) return ErrorCode::kInvalidRequest;
 
+  const bool in_isr = std::ranges::count(requested.isr, self_) > 0;
   std::shared_ptr<Partition> partition = find(requested.tp.topic, requested.tp.partition);
   if (partition && partition->log().offline()) return ErrorCode::kKafkaStorageError;
 
@@ -254,13 +255,24 @@ ErrorCode ReplicaManager::apply_one(const LeaderAndIsrPartition& requested, Lead
   // open_log() below reports the mismatch.
   if (partition && is_other_topic(partition->topic_id(), requested.topic_id)) {
     // An ISR member keeps its role, as in Apache Kafka, because it can still serve the clients that use no topic ids.
-    if (!is_new_replica(requested, self_) && std::ranges::count(requested.isr, self_) > 0) {
+    if (!is_new_replica(requested, self_) && in_isr) {
       log_topic_id_mismatch(partition->log(), requested);
       return ErrorCode::kInconsistentTopicId;
     }
     stop_hosting(requested.tp.topic, {requested.tp.partition});
     change.resigned.push_back(requested.tp);
     partition = nullptr;
+  }
+
+  // A log that was created for a leader from which it has got nothing is removed with that leader; see AbsentLogs.
+  if (partition && in_isr) absent_logs_.forget(requested.tp);
+  if (partition && requested.leader < 0 && requested.leader_epoch > partition->state().leader_epoch &&
+      absent_logs_.is_copy(requested.tp) && partition->log().log_end_offset() == 0 && all_online(store_)) {
+    stop_hosting(requested.tp.topic, {requested.tp.partition});
+    change.resigned.push_back(requested.tp);
+    partition = nullptr;
+    absent_logs_.forget(requested.tp);
+    static_cast<void>(store_.remove(requested.tp));  // after a failure, the log is opened again below
   }
 
   // Make sure that there is a partition with an open log.
@@ -282,6 +294,7 @@ ErrorCode ReplicaManager::apply_one(const LeaderAndIsrPartition& requested, Lead
     const bool copies = missing && !requested.is_new && requested.leader != self_;
     if (copies || absent_logs_.is_lost(requested.tp)) lost.push_back(&requested);
     absent_logs_.forget(requested.tp);
+    if (missing && !in_isr) absent_logs_.created_as_copy(requested.tp);
     partition =
         std::make_shared<Partition>(self_, requested.tp, std::move(*log), lag_max_, traffic_of(requested.tp.topic));
   }
