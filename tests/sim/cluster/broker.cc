@@ -109,6 +109,10 @@ void SimBroker::check_role(broker::Partition& partition, const broker::Partition
     }
     seen.advertised = advertised->leader_epoch;
   }
+  // The lost log may be that of a deleted topic.
+  const bool may_be_empty = scenario_.elects_uncleanly() || committed_.topic_deletions() > 0;
+  if (emptied_.erase(tp) > 0 && state.is_leader && !may_be_empty)
+    return committed_.fail(fmt::format("{}: broker {} leads although it has lost its log", tp.text(), id_));
   if (state.leader_epoch != seen.epoch) {
     LeaderEpoch& known = epochs_[{tp, seen.topic_id.to_string()}];
     if (state.leader_epoch < known) {

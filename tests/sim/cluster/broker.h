@@ -59,6 +59,9 @@ class SimBroker {
   Offset held(const TopicPartition& tp) { return committed_.held(tp, stored(tp)); }
   // If its log of `tp` belongs to a deleted topic, stops the broker and removes that log, as its error message asks.
   void remove_stale_log(const TopicPartition& tp);
+  bool has_log(const TopicPartition& tp) { return !log_directories(disk_, tp).empty(); }  // on its disk
+  // The operator has requested an unclean election because the partition's logs are lost.
+  void allow_empty_log(const TopicPartition& tp) { emptied_.erase(tp); }
   SimDisk& disk() { return disk_; }
   // The controller id in this broker's metadata, or -1.
   BrokerId controller() const;
@@ -122,8 +125,9 @@ class SimBroker {
   SimDisk disk_;
   std::map<std::string, std::string> backup_;  // file contents by path
   std::optional<Disk> next_disk_;
-  int64_t partial_writes_ = 0;  // at the last check
-  std::string stale_log_;       // the directory to remove before the next boot
+  std::set<TopicPartition> emptied_;  // had records on a disk that is gone, and has had no role since
+  int64_t partial_writes_ = 0;        // at the last check
+  std::string stale_log_;             // the directory to remove before the next boot
   bool corrupts_file_ = false;
   bool starts_wrongly_ = false;
   bool disk_has_hung_ = false;                     // since the boot

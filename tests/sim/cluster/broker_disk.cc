@@ -70,6 +70,7 @@ void SimBroker::prepare_disk() {
   if (next_disk_) lose_data([this] { swap_disk(*std::exchange(next_disk_, std::nullopt)); });
   if (std::exchange(corrupts_file_, false)) lose_data([this] { corrupt_file(); });
   unrecovered_.clear();
+  std::erase_if(emptied_, [this](const TopicPartition& tp) { return has_log(tp); });
   for (const auto& [tp, offset] : holes_) unrecovered_[tp] = 0;  // its topic may have been deleted since
   for (const TopicPartition& tp : committed_.partitions()) unrecovered_[tp] = held(tp);
 }
@@ -136,6 +137,9 @@ void SimBroker::back_up_disk() {
 void SimBroker::swap_disk(Disk disk) {
   note(disk == Disk::kBackup ? "OLD DISK" : "NEW DISK");
   const SimDisk::Inspection inspection(disk_);
+  for (const TopicPartition& tp : committed_.partitions()) {
+    if (!stored(tp).empty()) emptied_.insert(tp);
+  }
   const auto names = disk_.list("/");  // in random order
   for (const std::string& name : names.value()) {
     KZ_ASSERT(disk_.remove_tree("/" + name).has_value());
@@ -143,7 +147,9 @@ void SimBroker::swap_disk(Disk disk) {
   }
   if (disk == Disk::kBackup) {
     for (const auto& [path, contents] : backup_) disk_.put(path, contents);
+    emptied_.clear();  // a backup has the ids of the directories
   }
+  std::erase_if(emptied_, [this](const TopicPartition& tp) { return has_log(tp); });
   disk_.sync_all();
 }
 

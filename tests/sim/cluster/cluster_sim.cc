@@ -351,7 +351,7 @@ void ClusterSim::continue_without_abandoned() {
   if (!run_until(world_.now + kFailoverBound,
                  [&] { return std::ranges::none_of(faults_.leaderless_partitions(), is_overdue); }))
     committed_.fail("a partition stays offline after the wait, although an ISR member is running");
-  for (const TopicPartition& tp : faults_.leaderless_partitions()) admin_->elect_uncleanly(tp);
+  for (const TopicPartition& tp : faults_.leaderless_partitions()) accept_loss(tp);
   run_until(world_.now + kProgressBound, [this] { return !admin_->busy(); });
   run_for(ms(2000));
   if (scenario_.decommissions) decommission_abandoned();
@@ -397,9 +397,15 @@ void ClusterSim::check_deletion(SimBroker& owner, const TopicPartition& tp, cons
                               owner.id(), directory, only_here.size(), only_here.begin()->first));
 }
 
+void ClusterSim::accept_loss(const TopicPartition& tp) {
+  for (const auto& [id, broker] : brokers_) broker->allow_empty_log(tp);
+  admin_->elect_uncleanly(tp);
+}
+
 void ClusterSim::keep_repairing() {
   world_.after(ms(4000), [this] {
     faults_.repair();
+    for (const TopicPartition& tp : faults_.lost_partitions()) accept_loss(tp);
     keep_repairing();
   });
 }

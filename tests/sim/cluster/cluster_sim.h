@@ -84,6 +84,7 @@ class ClusterSim {
   void check_moves();
   void check_reassignment(const std::vector<BrokerId>& target);
   void expect_within(Duration limit, const std::string& event, const std::function<bool()>& has_happened);
+  void accept_loss(const TopicPartition& tp);
   void keep_repairing();
   void report_unsettled();
   // Restarts brokers that have exited, as a process supervisor would.

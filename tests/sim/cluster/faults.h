@@ -38,7 +38,8 @@ class ClusterFaults {
   // Call every few seconds after heal(). Restarts the brokers that need it. No partition needs an unclean election.
   void repair();
   std::vector<TopicPartition> leaderless_partitions() const;
-  void boot_zookeepers();  // boots the servers that are down
+  std::vector<TopicPartition> lost_partitions() const;  // only an unclean election gives these a leader
+  void boot_zookeepers();                               // boots the servers that are down
   void boot(BrokerId id);
   void boot_later(BrokerId id, Duration delay);
   // Kills the broker and gives it an empty disk. Requires a healthy cluster.

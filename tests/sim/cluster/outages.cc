@@ -115,6 +115,18 @@ std::vector<TopicPartition> ClusterFaults::leaderless_partitions() const {
   return out;
 }
 
+// Every ISR member has lost its log, and no replica that runs or may return has one.
+std::vector<TopicPartition> ClusterFaults::lost_partitions() const {
+  std::vector<TopicPartition> out = leaderless_partitions();
+  std::erase_if(out, [this](const TopicPartition& tp) {
+    const auto state = zk_.state(tp);
+    return !zkdata::without(state->isr, state->lost).empty() || std::ranges::any_of(zk_.replicas(tp), [&](BrokerId id) {
+      return !brokers_[id]->serving() || brokers_[id]->has_log(tp);
+    });
+  });
+  return out;
+}
+
 // The brokers that only a restart gives a log for one of their replicas, or a registration that an ACL has denied.
 std::set<BrokerId> ClusterFaults::blocked_brokers() const {
   std::set<BrokerId> out;
@@ -127,7 +139,8 @@ std::set<BrokerId> ClusterFaults::blocked_brokers() const {
     for (const BrokerId id : replicas) {
       // A broker does not retry the creation of a log.
       const bool needs_restart = faulty_disks_.contains(id) || replicas.size() == 1 || deleting;
-      if (needs_restart && !brokers_[id]->partition(tp.partition, tp.topic)) out.insert(id);
+      const bool waits = brokers_[id]->serving() && brokers_[id]->running().replicas().absent_logs().report(tp);
+      if (needs_restart && !waits && !brokers_[id]->partition(tp.partition, tp.topic)) out.insert(id);
     }
   }
   return out;

@@ -94,6 +94,12 @@ constexpr ClusterBug kClusterBugs[] = {
        s.operations = {AdminOperation::kChangePolicy, AdminOperation::kReassign};
        s.bugs.judge_gaps_by_policy = true;
      }},
+    {"overlook-lost-logs", 20,
+     [](ClusterScenario& s) {
+       s.replication_factor = s.min_insync = 1;
+       s.outage_share = s.disk_swap_chance = 0.7;
+       s.bugs.overlook_lost_logs = true;
+     }},
     {"elect-without-comparing", 20,
      [](ClusterScenario& s) {
        s.outage_share = s.power_cut_chance = 0.7;
