@@ -124,23 +124,10 @@ def test_removed_log_directory_is_reported_and_can_be_restored(cluster):
     away = broker.dirs.pop()
     [lost] = [d.name for d in away.iterdir() if re.fullmatch(r"t-\d", d.name)]
     broker.start()
-    kzlib.wait_for(
-        "the broker to log the missing partitions",
-        lambda: lines(
-            broker,
-            f"The logs of 1 partitions that no other broker leads (first: {lost}) were not found in the log "
-            "directories",
-        ),
-    )
-    assert str(broker.data) in lines(broker, "restore the directory before new records are written")[0]
+    [line] = lines(broker, f"This broker has lost the logs of 1 partitions for which it was in sync: {lost}.")
+    assert str(broker.data) in line
     broker.stop()
     broker.dirs.append(away)
-
-    # The broker has created an empty log in the meantime. As with Apache, the operator must choose one of the two.
-    broker.start(wait=False)
-    assert broker.process.p.wait(kzlib.LIMIT) == 1
-    assert f"found in both {broker.data / lost} (1 segment, 0 bytes) and {away / lost}" in broker.process.output()
-    (broker.data / lost).rename(cluster.dir / "empty")
     broker.start()
     kzlib.wait_for("all records", lambda: read() == out)
 

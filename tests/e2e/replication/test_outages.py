@@ -30,7 +30,7 @@ def test_no_record_is_lost_while_the_isr_is_below_its_minimum(play):
     assert (2, "t3[0,1,2]") not in outcome.acknowledged and (4, "t3[0,1,2]") in outcome.acknowledged
 
 
-def test_partitions_are_served_empty_after_all_logs_were_deleted(play):
+def test_partitions_are_served_empty_after_the_loss_of_all_logs_is_accepted(play):
     outcome = play("all-directories-emptied")
     assert (outcome.offline, outcome.lost) == (set(), writes([0, 1], outages.PARTITIONS))
 

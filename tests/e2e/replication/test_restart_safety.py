@@ -134,7 +134,7 @@ def test_the_last_isr_member_does_not_lead_with_an_empty_disk(cluster):
     last = cluster.brokers[0]
     shutil.rmtree(last.data)
     last.start()
-    kzlib.wait_for("an empty log", lambda: offline_replicas(cluster)[0] == ("up", 0, False))
+    kzlib.wait_for("a lost log", lambda: offline_replicas(cluster)[0] == ("lost", None, False))
     last.stop()  # this marker must not vouch for the empty log
     for b in cluster.brokers:
         b.start()

@@ -13,6 +13,7 @@ A script is a list of steps, separated by semicolons. A target is a broker id, o
     tail BROKERS       Removes the last write from each log, as if it had not been synced. It can be repeated.
     idle               Waits until the controller has handled all earlier steps, and the followers have caught up.
     check              Like `idle`. Then writes to every partition and commits offsets twice, and reads everything.
+                       If all brokers run, it first accepts the loss of the partitions of which no replica has a log.
 
 A failure does not wait for an election by kz's controller. Put `idle` before it if it should.
 
@@ -100,6 +101,7 @@ class OutageOutcome:
     # elected a leader without the report of some member, which was not back or was on Apache's broker. Apache's
     # controller waits for one member, which may be that one.
     excused_offline: set = dataclasses.field(default_factory=set)  # that member runs, and has not been in the ISR since
+    # Also in excused_offline: a running ISR member has lost its log, which Apache's controller would elect.
     excused_lost: set = dataclasses.field(default_factory=set)  # the writes before that election
 
 
@@ -230,6 +232,15 @@ class OutageRun:
 
     def check(self):
         led = self._settle(self.election_s)
+        if self.running == set(BROKERS) and any(not self._with_log(p) for p in PARTITIONS if p not in led):
+            self.cluster.tool("leader-election", "--election-type", "unclean", "--lost-partitions", check=0)
+            led = self._settle(self.election_s)
+        states = self._states()
+        self.outcome.excused_offline |= {
+            (self.checks, str(p))
+            for p in PARTITIONS
+            if (isr := states[p][1] & self.running) and not isr & self._with_log(p) and self.running != set(BROKERS)
+        }
         # Below min.insync.replicas, neither implementation accepts a write or advances the high watermark. Such a
         # partition only needs a leader. A later check reads its records.
         read_only = [p for p in led if len(self.running & set(p.replicas)) < self._min_isr_of(p.replicas)]
@@ -276,6 +287,10 @@ class OutageRun:
 
     def _min_isr_of(self, replicas):
         return min(self.min_isr, len(replicas))
+
+    def _with_log(self, partition):
+        name = f"{partition.topic}-{partition.index}"
+        return {i for i in partition.replicas if (self.brokers[i].data / name).exists()}
 
     def _segment_sizes(self, broker_id):
         return {segment: segment.stat().st_size for segment in self.brokers[broker_id].data.glob("*/*.log")}
@@ -354,6 +369,8 @@ class OutageRun:
         def is_pending(partition, leader, isr):
             if leader != -1:
                 return isr != self.running & set(partition.replicas)
+            if controller.implementation == "kz" and not self.running & self._with_log(partition):
+                return False
             return bool(isr & self.running) and time.monotonic() < election_deadline
 
         controller = kzlib.wait_for("the controller to know the running brokers", find_controller, pause=0.1)
