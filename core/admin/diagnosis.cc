@@ -12,6 +12,7 @@
 #include "core/kafka/internal_topics.h"
 #include "core/text/escape.h"
 #include "core/text/host_port.h"
+#include "core/text/join.h"
 
 namespace kz::admin {
 namespace {
@@ -379,10 +380,10 @@ std::vector<Diagnosis> diagnose_offline_partitions(const std::vector<OfflinePart
     }
     switch (cause) {
       case Cause::kLost:
-        advice += fmt::format(
-            "{}mount the disk of {} and restart it, or accept the loss of the records: `{}` (--dry-run lists the "
-            "partitions)",
-            advice.empty() ? "" : ", or ", broker_list_text(group.lost), kafka::kAcceptLostLogsCommand);
+        append_separated(advice, ", or ",
+                         fmt::format("mount the disk of {} and restart it, or accept the loss of the records: `{}` "
+                                     "(--dry-run lists the partitions)",
+                                     broker_list_text(group.lost), kafka::kAcceptLostLogsCommand));
         break;
       case Cause::kNoReplica:
         advice += "; no replica is available. If the data is gone, delete the topics";
