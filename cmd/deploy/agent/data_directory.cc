@@ -30,6 +30,7 @@
 #include "storage/kafka/checkpoints.h"
 #include "storage/kafka/meta_properties.h"
 #include "storage/kafka/names.h"
+#include "storage/kafka/segment_manifest.h"
 #include "storage/kafka/set_aside.h"
 #include "storage/zk/epoch_files.h"
 #include "storage/zk/file_names.h"
@@ -65,7 +66,8 @@ bool is_data_file(Role role, std::string_view name) {
   }
   const std::optional<Offset> offset = storage::offset_of_file(name);
   return (offset && name.starts_with(storage::segment_file_name(*offset, "."))) ||
-         name == storage::kEpochCheckpointName || name == storage::kPartitionMetadataName;
+         name == storage::kEpochCheckpointName || name == storage::kPartitionMetadataName ||
+         name == storage::kManifestName;
 }
 
 bool is_owner_file(std::string_view name) {
