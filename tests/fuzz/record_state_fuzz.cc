@@ -24,9 +24,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   switch (data[0] % 7) {
     case 0: {
       log_state::ProducerStateTable table;
-      if (!table.load_snapshot(text, 0, INT64_MIN / 2)) break;
+      if (!table.load_snapshot(text, 0)) break;
       log_state::ProducerStateTable again;
-      expect(again.load_snapshot(table.encode_snapshot(), 0, INT64_MIN / 2).has_value());
+      expect(again.load_snapshot(table.encode_snapshot(), 0).has_value());
       expect(again.encode_snapshot() == table.encode_snapshot());
       break;
     }
