@@ -28,6 +28,7 @@
 #include "core/text/text.h"
 #include "storage/fs.h"
 #include "storage/kafka/checkpoints.h"
+#include "storage/kafka/kept_set_aside.h"
 #include "storage/kafka/meta_properties.h"
 #include "storage/kafka/names.h"
 #include "storage/kafka/segment_manifest.h"
@@ -51,7 +52,7 @@ std::string_view without_tmp_suffix(std::string_view name) {
 bool is_data_subdirectory(Role role, const std::string& name) {
   if (role == Role::kZooKeeper) return name == kZooKeeperVersionDirectory;
   return storage::parse_partition_directory(name) || storage::parse_future_directory(name) ||
-         name.ends_with(storage::kDeleteDirectorySuffix);
+         storage::parse_kept_directory(name) || name.ends_with(storage::kDeleteDirectorySuffix);
 }
 
 // Whether a file in such a subdirectory is the server's.
@@ -67,7 +68,7 @@ bool is_data_file(Role role, std::string_view name) {
   const std::optional<Offset> offset = storage::offset_of_file(name);
   return (offset && name.starts_with(storage::segment_file_name(*offset, "."))) ||
          name == storage::kEpochCheckpointName || name == storage::kPartitionMetadataName ||
-         name == storage::kManifestName;
+         name == storage::kReplayedName || name == storage::kManifestName;
 }
 
 bool is_owner_file(std::string_view name) {

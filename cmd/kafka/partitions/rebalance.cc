@@ -265,9 +265,8 @@ const Command kDecommissionCommand{
     .description =
         "Moves all replicas off the brokers with these ids, and changes no other partition. The brokers may be down. "
         "Changes nothing if too few brokers or racks would remain, a disk would get too full, or one of the brokers "
-        "has set-aside records that wait for `kz set-aside`. Exits with status 0 "
-        "only if the brokers have no replicas left. It does not stop them, and new topics can use them until they "
-        "stop.\n\n"
+        "has set-aside records that wait for `kz set-aside`. Exits with status 0 only if the brokers have no replicas "
+        "left. It does not stop them, and new topics can use them until they stop.\n\n"
         "The preview, throttling, Ctrl-C and resuming work as in `kz rebalance`.",
     .options = kDecommissionOptions,
     .grammar = Grammar::kPlain,

@@ -15,8 +15,7 @@ struct PartitionMetrics {
   int32_t in_sync = 0;
   int32_t min_in_sync = 1;  // min.insync.replicas
 
-  bool offline = false;                // its directory failed
-  bool has_set_aside_records = false;  // holds committed records that the leader lost
+  bool offline = false;  // its directory failed
   Offset log_start = 0, log_end = 0, high_watermark = 0, last_stable = 0;
   Offset behind = 0;  // follower lag in records, as of the last fetch response
   int64_t bytes = 0, segments = 0;

@@ -58,6 +58,7 @@ void gather_replicas(ReplicaManager& replicas, int32_t fetchers, BrokerMetrics& 
 
 void gather_directories(const LogStore& store, BrokerMetrics& out) {
   using enum StalledWork::Kind;
+  std::set<TopicPartition> with_set_aside;
   for (const LogStore::DirInfo& dir : store.directories()) {
     out.directories.push_back({dir.path, dir.offline});
     for (const StalledWork::Kind kind : {kDisk, kRetention, kCompaction, kRepair}) {
@@ -65,7 +66,11 @@ void gather_directories(const LogStore& store, BrokerMetrics& out) {
           {prometheus::label("logDirectory", dir.path) + "," + prometheus::label("work", stalled_work_name(kind)),
            std::ranges::count(dir.stalled, kind, &StalledWork::kind)});
     }
+    for (const StalledWork& work : dir.stalled) {
+      if (work.kind == kReplay) with_set_aside.insert(work.tp);
+    }
   }
+  out.replicas_with_set_aside_records = std::ssize(with_set_aside);
 }
 
 BrokerMetrics::Cluster gather_cluster(const MetadataImage& image, std::string_view listener) {

@@ -88,6 +88,7 @@ struct BrokerMetrics {
   std::vector<RequestMetrics> requests;
   std::vector<Directory> directories;
   std::vector<Stalled> stalled;
+  int64_t replicas_with_set_aside_records = 0;         // includes replicas that were removed since
   std::vector<GroupCoordinator::GroupMetrics> groups;  // the groups that this broker coordinates
   std::map<TopicPartition, Offset> ends;               // high watermarks of their partitions that are led here
   TransactionCoordinator::Metrics transactions;

@@ -459,9 +459,9 @@ void MetricsWriter::add_replicas() {
         [](const Replica& r) { return r.leads; });
   count(kReplicaManagerBeans.gauge("OfflineReplicaCount"), "Replicas in offline log directories.",
         [](const Replica& r) { return r.offline; });
-  count({"kz_replicas_with_set_aside_records"},
-        "Replicas that set aside committed records because the leader had lost them.",
-        [](const Replica& r) { return r.has_set_aside_records; });
+  add({"kz_replicas_with_set_aside_records"},
+      "Replicas, also removed ones, whose set-aside records wait for an operator.",
+      snapshot_.replicas_with_set_aside_records);
   count(kReplicaManagerBeans.gauge("UnderReplicatedPartitions"), "Under-replicated partitions that this broker leads.",
         [](const Replica& r) { return r.under_replicated(); });
   count(kReplicaManagerBeans.gauge("UnderMinIsrPartitionCount"),

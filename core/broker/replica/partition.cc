@@ -51,7 +51,6 @@ PartitionMetrics Partition::metrics() const {
   });
 
   out.offline = log_->offline();
-  out.has_set_aside_records = log_->has_set_aside_records();
   out.log_start = log_->log_start_offset();
   out.log_end = log_->log_end_offset();
   out.high_watermark = log_->high_watermark();

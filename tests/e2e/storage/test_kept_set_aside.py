@@ -4,6 +4,7 @@ import contextlib
 import json
 import struct
 import time
+import urllib.request
 
 import pytest
 
@@ -48,10 +49,14 @@ def test_the_records_stay_and_are_reported_when_their_replica_moves(cluster, to)
     saved = reassign(cluster, **target)
     assert f"`kz set-aside {saved} --missing" in cluster.tool("status").stdout
     broker.stop()
+    port = kzlib.free_port()
+    broker.extra = f"kz.metrics.port={port}\n"
     broker.start()
     cluster.wait_in_sync("t")
     assert f"`kz set-aside {saved} --missing" in cluster.tool("status").stdout
     assert str(saved) in kzlib.run(cluster.kz, "doctor", broker.process.p.args[-1]).stdout
+    with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics") as response:
+        assert "\nkz_replicas_with_set_aside_records 1\n" in response.read().decode()
 
     cluster.tool("set-aside", saved, "--replay", check=0)
     assert cluster.tool("consume", "t", check=0).stdout == "lost\n"

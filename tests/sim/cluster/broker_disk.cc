@@ -5,6 +5,7 @@
 #include <ranges>
 
 #include "storage/kafka/checkpoints.h"
+#include "storage/kafka/kept_set_aside.h"
 #include "storage/kafka/names.h"
 #include "tests/sim/cluster/broker.h"
 
@@ -104,7 +105,8 @@ void SimBroker::check_failed_writes() {
 void SimBroker::before_path_change(const std::string& from, const std::string& to) {
   const auto name = [](const std::string& path) { return path.substr(path.rfind('/') + 1); };
   const auto replica = storage::parse_partition_directory(name(from));
-  if (replica && (to.empty() || storage::is_deleted_directory(name(to)))) on_deletion(*replica, from);
+  if (replica && (to.empty() || storage::is_deleted_directory(name(to)) || storage::parse_kept_directory(name(to))))
+    on_deletion(*replica, from);
 
   // A step is atomic, so this does what the control reactor of a real broker can do while a disk thread creates a log.
   if (!scenario_.setting_races || !serving() || !from.empty() || !name(to).starts_with(kTopic)) return;
