@@ -111,7 +111,6 @@ struct LogReadRequest {
   Offset upper_bound = 0;
   bool at_least_one = false;
   bool committed = false;  // also return the aborted transactions
-  bool skip_deleted_files = false;
 };
 
 struct LogReadInfo {

@@ -170,7 +170,7 @@ Result<LogReadInfo> LogReader::read(const LogReadRequest& request, DiskWait wait
 // to return and of the upper bound.
 Result<LogReadInfo> LogReader::read_from(const LogReadRequest& request, DiskWait wait,
                                          std::shared_ptr<Segment>& segment, SegmentList* remaining_segments) {
-  const auto [from, max_bytes, upper_bound, at_least_one, committed, unused] = request;
+  const auto [from, max_bytes, upper_bound, at_least_one, committed] = request;
   LogReadInfo out;
   const uint64_t layout = segments_.layout_version();
   for (Offset seek = from;;) {

@@ -567,14 +567,12 @@ PartitionRead Partition::read(const PartitionReadRequest& request) const {
 
   const int64_t max_bytes = std::max<int64_t>(request.max_bytes, 0);
   const bool committed = request.isolation == FetchIsolation::kCommitted;
-  // Only a consumer may skip a segment whose file was deleted by hand. A follower would copy the gap, and then pass for
-  // complete. kWouldBlock means that the records are not in the page cache.
+  // kWouldBlock means that the records are not in the page cache.
   auto read = log_->read_cached({.from = request.offset,
                                  .max_bytes = max_bytes,
                                  .upper_bound = upper,
                                  .at_least_one = request.at_least_one,
-                                 .committed = committed,
-                                 .skip_deleted_files = request.isolation != FetchIsolation::kLogEnd});
+                                 .committed = committed});
 
   if (!read) {
     out.needs_prefetch = read.error().code == Errc::kWouldBlock;
