@@ -18,7 +18,9 @@ StalledWork outdated_retention_stall(const TopicPartition& tp, const std::string
           fmt::format("ZooKeeper has returned to older retention settings of the topic {}, as after a restore; the "
                       "broker keeps the records that only those would delete",
                       tp.topic),
-          fmt::format("put the later settings back with `{}`; you can lower them afterward", command)};
+          fmt::format("put the later settings back with `{}`; you can lower them afterward. If the backup lacks the "
+                      "topic, first create it again with its old assignment",
+                      command)};
 }
 
 }  // namespace

@@ -75,6 +75,18 @@ def test_status_names_the_command_that_puts_the_later_retention_back(cluster, ch
     kzlib.wait_for("the report to end", lambda: REPORT not in cluster.tool("status", check=0).stdout)
 
 
+def test_the_advice_for_a_topic_that_the_backup_lacks_can_be_followed(cluster):
+    back_up(cluster)
+    cluster.create_topic("t", 1, 1, "--config=retention.ms=-1")
+    restore(cluster)
+
+    status = kzlib.wait_for("the report", lambda: REPORT in (text := cluster.tool("status").stdout) and text)
+    assert "first create it again" in status
+    cluster.tool("topics", "--create", "--topic", "t", "--replica-assignment", 0, check=0)
+    kzlib.run(cluster.kz, *shlex.split(re.search(r"`kz (configs [^`]*)`", status)[1]), check=0)
+    kzlib.wait_for("the report to end", lambda: REPORT not in cluster.tool("status").stdout)
+
+
 @pytest.mark.slow
 def test_no_record_is_deleted_under_the_retention_of_a_backup(cluster):
     for topic in ("raised", "compacted", "unchanged"):

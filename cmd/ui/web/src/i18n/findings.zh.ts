@@ -145,8 +145,8 @@ export const findingsZh: Record<string, string> = {
     "在该 Broker 的主机上用 `{command}` 列出这些消息，再用 `--replay` 重新写入，或用 `--dismiss` 确认放弃",
   "ZooKeeper has returned to older retention settings of the topic {topic}, as after a restore; the broker keeps the records that only those would delete":
     "ZooKeeper 中主题 {topic} 的保留配置退回到了旧值（例如从备份恢复之后）；只有按旧值才会删除的消息，Broker 会继续保留",
-  "put the later settings back with `{command}`; you can lower them afterward":
-    "用 `{command}` 写回较新的配置；之后可以再调低",
+  "put the later settings back with `{command}`; you can lower them afterward. If the backup lacks the topic, first create it again with its old assignment":
+    "用 `{command}` 写回较新的配置；之后可以再调低。如果备份中没有该主题，先按原来的副本分配重新创建它",
   "{#count} more directories in {path} hold set-aside records": "{path} 下还有 {#count} 个目录含有另存的消息",
   "`{command}` lists them on that broker's host": "在该 Broker 的主机上执行 `{command}` 可列出这些目录",
   "{partition} has a gap from offset {#first} to {#last}, which consumers skip while this replica leads":
