@@ -68,6 +68,9 @@ class BrokerStorage::Impl {
     // pauses the producers first, and the limit only bounds the batches of connections that have closed.
     const size_t directories = config->data_dirs.size();
     const size_t queued_bytes_max = directories > 1 ? request_bytes_max / (2 * directories) : 2 * request_bytes_max;
+    for (const std::string& dir : online()) {
+      if (is_new(dir)) remove_empty_partitions(dir);
+    }
     auto loaded = logs_.load(threads, request_bytes_max == 0 ? SIZE_MAX : queued_bytes_max);
     if (loaded) cleaner_->load();
     return loaded;
@@ -91,12 +94,24 @@ class BrokerStorage::Impl {
     return dirs;
   }
 
+  // `rm -r DIR/*` spares the hidden files, so only meta.properties shows that a directory has kept its contents.
+  bool is_new(const std::string& dir) const { return !fs_.exists(dir + "/" + storage::kMetaPropertiesName); }
+
+  // Some cleaners of /tmp delete only files. Loading the directories that they leave would create empty logs.
+  void remove_empty_partitions(const std::string& dir) {
+    for (const std::string& name : fs_.list(dir).value_or(std::vector<std::string>())) {
+      if (!storage::parse_partition_directory(name)) continue;
+      const std::string path = dir + "/" + name;
+      if (const auto files = fs_.list(path); files && files->empty()) (void)fs_.remove_tree(path);
+    }
+  }
+
   // Returns an empty text if the id can be neither read nor stored, as on a full disk.
   std::string directory_id(const std::string& dir) {
     const std::string path = dir + "/" + storage::kDirectoryIdName;
     const auto stored = fs_.read_file(path);
     if (!stored && stored.error().code != Errc::kNotFound) return {};
-    if (const auto id = kafka::Uuid::parse(trim(stored.value_or("")))) return id->to_string();
+    if (const auto id = kafka::Uuid::parse(trim(stored.value_or(""))); id && !is_new(dir)) return id->to_string();
     const std::string id = kafka::Uuid::random(directory_ids_).to_string();
     return fs_.write_atomically(path, id + "\n") ? id : "";
   }
@@ -276,7 +291,7 @@ broker::DiskEvidence BrokerStorage::disk_evidence() {
   broker::DiskEvidence out{.has_offline_directory = online.size() < impl_->logs_.directories().size(),
                            .checkpointed = impl_->logs_.vanished_logs()};
   for (const std::string& dir : online) {
-    out.has_new_directory |= !impl_->fs_.exists(dir + "/" + storage::kMetaPropertiesName);
+    out.has_new_directory |= impl_->is_new(dir);
     out.directory_ids.push_back(impl_->directory_id(dir));
   }
   return out;

@@ -5,6 +5,7 @@ import json
 import re
 import shutil
 import signal
+import subprocess
 import urllib.request
 
 import pytest
@@ -96,6 +97,18 @@ def test_a_single_broker_waits_for_its_disk_and_stays_ready(start):
     broker.start()
     wait_for_lost(cluster)
     assert cluster.partitions("t")[0][0] == -1
+
+
+@pytest.mark.parametrize("command", ["rm -r ./*", "find . -type f -delete"])
+def test_an_emptied_directory_has_lost_its_logs(start, command):
+    cluster = start(1)
+    (broker,) = cluster.brokers
+    create(cluster, "t", "0")
+    produce(cluster, 10)
+    broker.stop()
+    subprocess.run(["sh", "-c", command], cwd=broker.data, check=True)
+    broker.start()
+    assert wait_for_lost(cluster)["problem"] == "1 partition is offline (lost log): t-0"
 
 
 def test_one_command_accepts_the_loss_and_touches_no_other_partition(start):
