@@ -587,6 +587,7 @@ int run_dev(const Invocation& invocation, const Parsed& parsed) {
   }
   if (const auto created = dev::create_topics(**cluster, line->topics); !created)
     return print_dev_error(created.error().text());
+  dev::print_lost_logs(**cluster);
 
   std::optional<LeaderChangeLog> leader_changes;
   if (options.ephemeral) leader_changes.emplace(**cluster);

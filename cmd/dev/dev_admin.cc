@@ -1,8 +1,12 @@
 #include "cmd/dev/dev_admin.h"
 
+#include <algorithm>
+
 #include "cmd/cli/option_table.h"
 #include "cmd/dev/faults/kafka_faults.h"
 #include "cmd/kafka/common/client_session.h"
+#include "core/admin/diagnosis.h"
+#include "core/admin/offline_partitions.h"
 #include "core/broker/topic_name.h"
 #include "core/text/number.h"
 
@@ -10,8 +14,11 @@ namespace kz::dev {
 namespace {
 
 constexpr int32_t kCreationTimeoutMs = 30'000;
+constexpr Duration kReportTimeout = ms(2000);
 
-admin::AdminResult<void> create_topic(DevCluster& cluster, const admin::NewTopic& topic) {
+// Runs the task that `operation` returns for a client of the cluster.
+template <typename Operation>
+auto run_as_client(DevCluster& cluster, Operation operation) {
   cmd::ClientConfig config(cmd::ClientKind::kAdmin);
   config.set("client.id", kOwnClientId);
   if (cluster.security()) {
@@ -23,10 +30,19 @@ admin::AdminResult<void> create_topic(DevCluster& cluster, const admin::NewTopic
 
   std::optional<admin::Client> client;
   session.runtime().on_reactor([&] { client.emplace(session.kafka(), kCreationTimeoutMs); });
-  const auto created = session.runtime().run([&] { return admin::create_topic(*client, topic); });
+  auto result = session.runtime().run([&] { return operation(*client); });
   session.runtime().on_reactor([&] { client.reset(); });
-  KZ_RETURN_IF_ERROR(created);
-  return {};
+  return result;
+}
+
+bool has_offline_partition(const ServerStatus& server) {
+  if (!server.image) return false;
+  for (const auto& [name, topic] : server.image->topics()) {
+    for (const auto& [number, partition] : topic->partitions) {
+      if (partition.leader == kNoLeader) return true;
+    }
+  }
+  return false;
 }
 
 }  // namespace
@@ -43,7 +59,8 @@ Fallible<admin::NewTopic> parse_topic(const std::string& text) {
 
 Fallible<void> create_topics(DevCluster& cluster, const std::vector<admin::NewTopic>& topics) {
   for (const admin::NewTopic& topic : topics) {
-    const auto created = dev::create_topic(cluster, topic);
+    const auto created =
+        run_as_client(cluster, [&](admin::Client& client) { return admin::create_topic(client, topic); });
     if (!created && created.error().kafka_error != kafka::ErrorCode::kTopicAlreadyExists)
       return failure("cannot create the topic " + topic.name + ": " + created.error().message);
     int32_t partitions = 0;
@@ -59,6 +76,27 @@ Fallible<void> create_topics(DevCluster& cluster, const std::vector<admin::NewTo
       fmt::print(stderr, "kz dev: the topic {} exists, and keeps its {} partitions\n", topic.name, partitions);
   }
   return {};
+}
+
+void print_lost_logs(DevCluster& cluster) {
+  std::vector<admin::OfflinePartition> offline;
+  // A broker reports a log only after the controller has told it about the partition.
+  (void)cluster.wait_until(kReportTimeout, [&]() -> Fallible<void> {
+    offline.clear();
+    const Snapshot now = cluster.snapshot();
+    if (std::ranges::none_of(now.brokers, has_offline_partition)) return {};
+    auto found = run_as_client(cluster, [](admin::Client& client) { return admin::find_offline_partitions(client); });
+    if (!found) return failure(found.error().message);
+    offline = std::move(*found);
+    for (const admin::OfflinePartition& partition : offline) {
+      if (std::ranges::any_of(partition, [](const admin::OfflineReplica& r) { return !r.end; }))
+        return failure("a broker has not reported its log");
+    }
+    return {};
+  });
+  std::erase_if(offline, [](const admin::OfflinePartition& partition) { return !admin::is_lost(partition); });
+  for (const admin::Diagnosis& problem : admin::diagnose_offline_partitions(offline))
+    fmt::print(stderr, "kz dev: {}\nhint: {}\n", problem.message, problem.advice);
 }
 
 }  // namespace kz::dev

@@ -111,6 +111,18 @@ def test_an_emptied_directory_has_lost_its_logs(start, command):
     assert wait_for_lost(cluster)["problem"] == "1 partition is offline (lost log): t-0"
 
 
+def test_kz_dev_names_lost_partitions_on_the_terminal(kz, tmp_path):
+    dev = kzlib.Dev(kz, tmp_path, ["--topic", "t"])
+    try:
+        dev.start().stop()
+        assert "lost log" not in dev.log()
+        shutil.rmtree(dev.data / "kafka")
+        output = dev.start().log()
+        assert "kz dev: 1 partition is offline (lost log): t-0" in output and ACCEPT in output
+    finally:
+        dev.stop()
+
+
 def test_one_command_accepts_the_loss_and_touches_no_other_partition(start):
     cluster = start(2)
     first, second = cluster.brokers
