@@ -275,8 +275,8 @@ cmd::Findings missing_data_findings(const HostSpec& host, Role role, const HostF
   for (const std::string& dir : missing_data_dirs(host, role, facts)) {
     out.push_back({cmd::Level::kProblem, server_label(host.name, role),
                    "the server has run here, but its data in " + dir + " is missing",
-                   fmt::format("mount the disk. If the disk is new, run `kz deploy apply --new-disk {}`; partitions "
-                               "without another replica then start empty",
+                   fmt::format("mount the disk. If the disk is new, run `kz deploy apply --new-disk {}`, or add that "
+                               "option to `restore`; partitions without another replica then start empty",
                                host.name)});
   }
   return out;
