@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "core/admin/diagnosis.h"
+#include "core/config/internal_replication.h"
 #include "core/kafka/internal_topics.h"
 #include "core/text/escape.h"
 #include "core/text/join.h"
@@ -84,7 +85,12 @@ void check_replication(const ClusterFacts& facts, Findings& out) {
     const auto found = facts.settings.find(key);
     return found == facts.settings.end() ? 0 : leading_integer<int64_t>(found->second).value_or(0);
   };
+  // See config::cap_internal_replication().
+  const auto cap = facts.settings.find(std::string(config::kCapInternalReplicationKey));
+  const bool capped_to_live = cap != facts.settings.end() && cap->second == "true" &&
+                              number("default.replication.factor") <= live && number("min.insync.replicas") <= live;
   for (const ReplicationSetting& setting : kReplicationSettings) {
+    if (capped_to_live && !setting.topic.empty()) continue;
     // The setting applies only when the topic is created.
     if (number(setting.key) <= live || facts.status.topics.contains(std::string(setting.topic))) continue;
     const bool transactions = setting.topic == kafka::kTransactionsTopic;
@@ -116,7 +122,7 @@ void check_replication(const ClusterFacts& facts, Findings& out) {
 bool is_loopback(const std::string& host) { return host == "localhost" || host == "::1" || host.starts_with("127."); }
 
 std::vector<std::string> checked_settings() {
-  std::vector<std::string> out = {"min.insync.replicas"};
+  std::vector<std::string> out = {"min.insync.replicas", std::string(config::kCapInternalReplicationKey)};
   for (const ReplicationSetting& setting : kReplicationSettings) out.emplace_back(setting.key);
   return out;
 }

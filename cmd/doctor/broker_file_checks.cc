@@ -9,6 +9,7 @@
 #include "cmd/checks/cluster_checks.h"
 #include "cmd/doctor/broker_file.h"
 #include "core/broker/zk/registration.h"
+#include "core/config/internal_replication.h"
 #include "core/text/escape.h"
 #include "storage/kafka/set_aside.h"
 
@@ -189,6 +190,11 @@ std::set<BrokerId> cluster_members(const BrokerFileFacts& facts) {
   return out;
 }
 
+long required_offsets_replicas(const BrokerFileFacts& facts, size_t live) {
+  return config::cap_internal_replication(facts.loaded.config, static_cast<int32_t>(live))
+      .offsets_topic_replication_factor;
+}
+
 void check_offsets_replication(const BrokerFileFacts& facts, Findings& out) {
   if (!facts.stored.cluster_id.empty() && facts.stored.cluster_id != facts.registry->cluster.id) return;
   if (facts.registry->has_offsets_topic) return;  // the setting applies only when the topic is created
@@ -197,8 +203,8 @@ void check_offsets_replication(const BrokerFileFacts& facts, Findings& out) {
   down.erase(facts.id);
   for (const zkdata::BrokerNode& node : facts.registry->cluster.brokers) down.erase(node.id);
   const size_t live = members.size() - down.size();
+  if (std::cmp_less_equal(required_offsets_replicas(facts, live), live)) return;
   const long factor = facts.loaded.config.offsets_topic_replication_factor;
-  if (std::cmp_less_equal(factor, live)) return;
   out.push_back(replication_factor_finding("offsets.topic.replication.factor", factor, live, down,
                                            "consumer groups cannot start"));
   out.back().where = facts.file;
@@ -259,7 +265,7 @@ Findings broker_file_findings(const BrokerFileFacts& facts) {
     check_offsets_replication(facts, out);
   } else if (facts.embedded_zookeeper) {
     const long factor = facts.loaded.config.offsets_topic_replication_factor;
-    if (factor > 1) {
+    if (required_offsets_replicas(facts, 1) > 1) {
       out.push_back({Level::kProblem, facts.file,
                      fmt::format("offsets.topic.replication.factor is {}, but a node with KRaft configuration is the "
                                  "only broker, so consumer groups cannot start",
