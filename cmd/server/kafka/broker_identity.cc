@@ -31,6 +31,14 @@ Task<Fallible<BrokerIdentity>> resolve_identity(BrokerZooKeeper& zookeeper, Brok
     registration.generate_broker_id(config.reserved_broker_max_id, std::move(done));
   });
   KZ_CO_TRY(out.id, co_await generating);
+  if (out.id - 1 > config.reserved_broker_max_id) {
+    log::Logger("kafka.server.KafkaServer")
+        .info(
+            "Generated broker.id={}, because the log directories are new. If this broker replaces one that has lost "
+            "its disk or volume, partitions without another replica stay offline. To take its place, start again on "
+            "empty log directories, with its broker.id (see `kz status`) and broker.id.generation.enable=false",
+            out.id);
+  }
   co_return out;
 }
 

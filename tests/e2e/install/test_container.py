@@ -355,6 +355,32 @@ def test_an_internal_topic_keeps_the_factor_of_its_creator(kz, box, zookeeper):
     assert [second.stop(), first.stop()] == [143, 143]
 
 
+@pytest.mark.parametrize("default_factor, warns", [(1, False), (2, True)])
+def test_doctor_knows_the_cap_of_the_internal_topics(kz, box, zookeeper, tmp_path, default_factor, warns):
+    port, connect = kzlib.free_port(), f"{zookeeper}/doctor{default_factor}"
+    env = {"KAFKA_ZOOKEEPER_CONNECT": connect, "KAFKA_DEFAULT_REPLICATION_FACTOR": default_factor, **advertised(port)}
+    broker = box().start(f"{CONFLUENT}/run", env)
+    report = kzlib.run(kz, "doctor", "-b", f"localhost:{port}", check=int(warns)).stdout
+    assert ("consumer groups cannot start" in report) == ("transactional producers cannot start" in report) == warns
+    assert broker.stop() == 143
+
+    (file := tmp_path / "server.properties").write_text(
+        f"broker.id=1001\nbroker.id.generation.enable=false\nzookeeper.connect={connect}\nlog.dirs={tmp_path}/data\n"
+        f"listeners=PLAINTEXT://localhost:{port}\ndefault.replication.factor={default_factor}\n"
+        "kz.internal.topics.replication.cap=true\n"
+    )
+    assert ("consumer groups cannot start" in kzlib.run(kz, "doctor", file).stdout) == warns
+
+
+def test_a_broker_without_an_id_and_without_its_volume_says_that_it_is_new(box, zookeeper):
+    env = {"KAFKA_ZOOKEEPER_CONNECT": zookeeper + "/recreated", **advertised(kzlib.free_port())}
+    first = box().start(f"{CONFLUENT}/run", env)
+    assert first.stop() == 143 and "If this broker replaces one" not in first.log()
+    second = box().start(f"{CONFLUENT}/run", env)
+    assert second.stop() == 143
+    assert "Generated broker.id=1002, because the log directories are new. If this broker replaces one" in second.log()
+
+
 class ScramBroker:
     """A broker with a SCRAM listener for clients, and one without logins for the brokers and the administrator."""
 
