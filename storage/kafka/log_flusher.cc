@@ -139,6 +139,25 @@ void LogFlusher::write_active_indexes() {
   if (!written) segments_.report_error(written.error(), "writing an index");
 }
 
+void LogFlusher::check_active_segment() {
+  if (!flush_mutex_.try_lock()) return;
+  MutexLock no_rename(flush_mutex_, std::adopt_lock);
+  const Offset end = segments_.end_offset();
+  if (std::exchange(checked_end_, end) == end) return;
+  MutexLock lock(segments_.mutex_);
+  const std::shared_ptr<Segment> active = segments_.active();
+  lock.unlock();
+
+  const auto found = segments_.fs().stat(active->file().path());
+  if (found || found.error().code != Errc::kNotFound) return;
+  // A job that deletes the segment unlists it first.
+  lock.lock();
+  const bool unlisted = unlisted_.first <= active->base() && active->base() < unlisted_.second;
+  if (unlisted || segments_.active() != active || segments_.offline() || segments_.renamed_for_deletion()) return;
+  lock.unlock();
+  segments_.report_error(found.error(), "checking that the active segment still exists");
+}
+
 void LogFlusher::flush_async(Offset offset) {
   segments_.env().run_in_background(
       [this, owner = retain_owner_(), offset] { (void)flush_to(offset, FlushScope::kBelowOffset); });

@@ -34,6 +34,9 @@ class LogFlusher {
   // Writes the buffered index entries of the active segment, for the tools that read its files. Syncs nothing, and does
   // nothing during a flush.
   void write_active_indexes() KZ_EXCLUDES(flush_mutex_, &LogSegments::mutex_);
+  // Takes the directory offline if the log has grown since the last call, and its active segment has been deleted. The
+  // open file would accept appends that no restart finds. Does nothing during a flush.
+  void check_active_segment() KZ_EXCLUDES(flush_mutex_, &LogSegments::mutex_);
   void flush_async(Offset offset) KZ_EXCLUDES(flush_mutex_, &LogSegments::mutex_);
   void snapshot_producers_async(Offset offset) KZ_EXCLUDES(flush_mutex_, &LogSegments::mutex_);
   Status close() KZ_EXCLUDES(flush_mutex_, &LogSegments::mutex_);  // writes a snapshot and flushes everything
@@ -81,6 +84,7 @@ class LogFlusher {
   SegmentManifest manifest_ KZ_GUARDED_BY(segments_.mutex_);  // as it is stored
   Offset synced_base_ KZ_GUARDED_BY(segments_.mutex_);        // the segments up to this one have durable names
   std::pair<Offset, Offset> unlisted_ KZ_GUARDED_BY(segments_.mutex_){0, 0};
+  Offset checked_end_ KZ_GUARDED_BY(flush_mutex_) = 0;  // see check_active_segment()
   int64_t last_flush_ms_ KZ_GUARDED_BY(segments_.mutex_) = 0;
   bool directory_dirty_ KZ_GUARDED_BY(segments_.mutex_);         // the partition directory needs a sync
   bool parent_dirty_ KZ_GUARDED_BY(segments_.mutex_) = false;    // the parent directory needs a sync

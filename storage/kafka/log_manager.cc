@@ -414,6 +414,7 @@ void LogManager::maintain(LogDirectory& d, Maintenance task, Now now) {
       return kept_set_aside_.refresh(d);
     case Maintenance::kDiskSpace:
       d.update_space();
+      for (const auto& log : logs_in(d.path())) log->flusher().check_active_segment();
       return request_failed_creations(d, now.mono);
     case Maintenance::kStallCheck:
       return check_stalled_logs(d);

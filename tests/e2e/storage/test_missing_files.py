@@ -57,6 +57,18 @@ def fill(cluster, policy="delete"):
         produce(cluster.brokers[0], kafkawire.batch((b"%d" % i, b"%d" % i, int(time.time() * 1000))))
 
 
+def test_a_broker_stops_appending_to_a_segment_that_was_deleted(single):
+    [broker] = single.brokers
+    single.create_topic("t", 1, 1)
+    record = kafkawire.batch((b"k", b"v", int(time.time() * 1000)))
+    produce(broker, record)
+    (broker.data / "t-0" / f"{0:020}.log").unlink()
+    with contextlib.suppress(OSError, EOFError):
+        ask(broker, "Produce", 7, Acks=1, TopicData=[dict(Name="t", PartitionData=[dict(Index=0, Records=record)])])
+    assert broker.process.p.wait(kzlib.LIMIT) == 1
+    assert "Error while checking that the active segment still exists for t-0" in broker.process.output()
+
+
 def accept_loss(cluster):
     """Follows the advice of kz status."""
     [broker] = cluster.brokers
