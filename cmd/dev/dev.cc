@@ -478,7 +478,7 @@ class DevFrontends {
     }
     if (line.api_port) {
       const HostPort address{parsed.get("api-host"), *line.api_port};
-      // The API that --ephemeral implies is nobody's choice to let others in.
+      // Only an explicit option opens the API to other users. --ephemeral implies one for the owner.
       const DevApiAccess access = parsed.has("api-port") ? DevApiAccess::kEveryone : DevApiAccess::kOwner;
       KZ_TRY(http_, with_context(start_dev_api(options, api_, address, access), "--api-port"));
       banner += "HTTP API on " + api_url() + "\n";

@@ -168,14 +168,14 @@ class Console::Server {
                                 {ApiErrc::kNotFound, "This port serves only /api/dev", "try /api/dev/status"});
     if (dev_api_only_ && request.headers.contains("origin"))
       return respond_with_error(*exchange, headers, {ApiErrc::kCrossOrigin, "A web page cannot use this API"});
-    const bool stranger = serves_only_owner_ && !comes_from_owner(request, token_cookie_name_);
+    const bool unauthorized = serves_only_owner_ && !comes_from_owner(request, token_cookie_name_);
     if (!path.starts_with("/api/")) {
-      if (stranger || (serves_only_owner_ && request.target.starts_with("/?token=")))
+      if (unauthorized || (serves_only_owner_ && request.target.starts_with("/?token=")))
         return serve_token_page(*exchange, token_cookie_name_, std::move(headers));
       return serve_static_file(*exchange, path, std::move(headers));
     }
     headers.emplace_back("Cache-Control", "no-store");
-    if (stranger) {
+    if (unauthorized) {
       return respond_with_error(*exchange, std::move(headers),
                                 {ApiErrc::kForbidden, "This port serves only the user who started kz",
                                  dev_api_only_ ? "send the api_token of kz dev as `Authorization: Bearer TOKEN`"

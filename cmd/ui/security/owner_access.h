@@ -1,4 +1,4 @@
-// A console without users serves only its owner: the user that runs it, and whoever has the token that it prints.
+// A console without users serves only its owner: the user that runs it, and any client with the token that it prints.
 #pragma once
 #include <string>
 #include <string_view>

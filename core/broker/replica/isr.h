@@ -61,7 +61,7 @@ class Isr {
   // Returns the positions of all followers, or only of those in the committed ISR.
   std::vector<FollowerPosition> positions(bool in_sync_only) const;
 
-  // A follower confirms a round with its second fetch after the round began. The first one may have been under way, but
+  // A follower confirms a round with its second fetch after the round began. The first one may have been in flight, but
   // the second one was sent later, so the follower still followed this leader. Returns the number of the new round.
   uint64_t begin_confirmation() { return ++round_; }
   // Whether every follower in the maximal ISR has confirmed `round`.

@@ -25,7 +25,7 @@ namespace kz::broker {
 
 struct UserDeclaration {
   std::map<std::string, std::string> passwords{};  // by user
-  // The users whose stored password is overwritten, whoever has set it.
+  // The users whose stored password is overwritten, regardless of who has set it.
   std::set<std::string> replace{};
   // Empty until the broker has generated its id. It may then be the replacement of any broker that is not registered,
   // and withdraws their users too.
