@@ -2,7 +2,7 @@
  * A Promela model of restarts and elections for one partition (docs/internals/replication.md), for test_election.py.
  *
  * The properties compare kz with a ghost of the ISR that Apache Kafka would have after the same faults:
- *   Rule 1: If Apache has a leader, kz has one after at most one wait.
+ *   Rule 1: If Apache has a leader, kz has one after at most one wait. A last leader that has lost nothing does not wait.
  *   Rule 2: Every ISR member has the committed records that Apache keeps.
  *   Rule 3: No replica that returns within the wait has an acknowledged record that the new leader lacks.
  *   Rule 4: A replica that has lost its disk leads only after an unclean election. If the whole ISR has lost its disks,
@@ -263,6 +263,7 @@ inline kz_controller(unclean) {
   :: else
   fi;
   assert(leader != NONE || serving == 0 || !(overdue || unclean || ALL_REPORTED)); /* rule 1 */
+  assert(leader != NONE || (complete & up & isr) == 0); /* rule 1 */
   assert(leader != NONE || !ISR_IS_LOST || up == 0 || !(wait == over || ALL_REPORTED)); /* rule 4 */
   assert(!HAS(missing & up, leader)) /* rule 4 */
 }
