@@ -87,7 +87,7 @@ def test_a_newer_topic_keeps_its_records_without_limit_if_its_settings_are_lost(
     cluster.deploy("stop", "--yes")
     for directory in cluster.dir.glob("hosts/*/zookeeper/version-2"):
         shutil.rmtree(directory)
-    assert "will delete records" in cluster.deploy("restore", cluster.backup, "--yes").stdout
+    assert "retention settings may be lost" in cluster.deploy("restore", cluster.backup, "--yes").stdout
     assert "retention.ms=-1" in cluster.tool("topics", "--describe", "--topic", "later")
 
 
