@@ -8,8 +8,8 @@
 
 #include "cmd/environment/system_properties.h"
 #include "cmd/environment/zk_tls.h"
-#include "cmd/process/four_letter_client.h"
 #include "cmd/run_command.h"
+#include "cmd/zk_client/four_letter_client.h"
 #include "core/base/error_text.h"
 #include "core/text/host_port.h"
 #include "core/text/text.h"

@@ -5,10 +5,10 @@
 #include <set>
 #include "cmd/checks/addresses.h"
 #include "cmd/cli/command.h"
-#include "cmd/process/four_letter_client.h"
 #include "cmd/process/local_sockets.h"
 #include "cmd/process/tool_runtime.h"
 #include "cmd/process/wait_policy.h"
+#include "cmd/zk_client/four_letter_client.h"
 #include "core/client/broker_probe.h"
 #include "core/client/peer_probe.h"
 #include "core/text/host_port.h"

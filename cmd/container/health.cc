@@ -10,7 +10,7 @@
 #include "cmd/environment/zk_tls.h"
 #include "cmd/process/container_user.h"
 #include "cmd/process/daemon.h"
-#include "cmd/process/four_letter_client.h"
+#include "cmd/zk_client/four_letter_client.h"
 #include "core/base/error_text.h"
 #include "core/base/failure.h"
 #include "core/text/host_port.h"

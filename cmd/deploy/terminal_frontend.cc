@@ -9,11 +9,11 @@
 #include <cstdio>
 #include <thread>
 
-#include "cmd/kafka/common/command_context.h"
 #include "cmd/process/end_signal.h"
 #include "cmd/process/wall_clock.h"
 #include "cmd/terminal/rows.h"
 #include "cmd/terminal/screen.h"
+#include "cmd/tool/command_context.h"
 #include "core/base/result.h"
 #include "core/text/text.h"
 

@@ -4,7 +4,7 @@
 
 #include "cmd/cli/option_table.h"
 #include "cmd/dev/faults/kafka_faults.h"
-#include "cmd/kafka/common/client_session.h"
+#include "cmd/kafka_client/client_session.h"
 #include "core/admin/diagnosis.h"
 #include "core/admin/offline_partitions.h"
 #include "core/broker/topic_name.h"

@@ -3,11 +3,11 @@
 
 #include <algorithm>
 
+#include "cmd/checks/health_check.h"
 #include "cmd/doctor/dry_run_fs.h"
 #include "cmd/doctor/inter_broker_access.h"
 #include "cmd/doctor/jvm_monitoring.h"
 #include "cmd/doctor/kerberos_checks.h"
-#include "cmd/kafka/common/health_check.h"
 #include "cmd/kafka/kafka_server.h"
 #include "cmd/server/embedded_zookeeper.h"
 #include "cmd/server/kafka/broker_listeners.h"

@@ -9,7 +9,7 @@
 #include "cmd/checks/addresses.h"
 #include "cmd/checks/machine.h"
 #include "cmd/doctor/start_report.h"
-#include "cmd/kafka/common/zk_clusters.h"
+#include "cmd/zk_client/zk_clusters.h"
 #include "core/admin/diagnosis.h"
 #include "core/base/failure.h"
 #include "core/config/dynamic_config.h"

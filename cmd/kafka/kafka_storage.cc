@@ -5,11 +5,11 @@
 #include <algorithm>
 #include <random>
 
-#include "cmd/kafka/common/scram_salt.h"
-#include "cmd/kafka/common/tool.h"
 #include "cmd/kafka/kafka_server.h"
+#include "cmd/kafka_client/scram_salt.h"
 #include "cmd/process/logging.h"
 #include "cmd/server/node_storage.h"
+#include "cmd/tool/tool.h"
 #include "core/admin/features.h"
 #include "core/base/failure.h"
 #include "core/kafka/uuid.h"

@@ -19,9 +19,9 @@
 
 #include "cmd/cli/help.h"
 #include "cmd/environment/zk_tls.h"
-#include "cmd/kafka/common/command_context.h"
 #include "cmd/process/daemon.h"
-#include "cmd/process/four_letter_client.h"
+#include "cmd/tool/command_context.h"
+#include "cmd/zk_client/four_letter_client.h"
 #include "cmd/zookeeper/common/zk_script_env.h"
 #include "cmd/zookeeper/zk_run.h"
 #include "core/ports/net.h"

@@ -54,7 +54,7 @@ RULES = {
             "core/config/kafka_config.cc": "name:protocol and host:count",
             "core/broker/security/password_encoder.cc": "name:value",
             "cmd/ui/security/password_hash.cc": "iterations:salt:key",
-            "cmd/zookeeper/common/zk_cli_text.cc": "scheme:id:permissions",
+            "cmd/zk_client/zk_cli_text.cc": "scheme:id:permissions",
         },
     ),
     "IPv6 brackets": Rule(

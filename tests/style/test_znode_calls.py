@@ -44,5 +44,5 @@ def test_no_tool_manages_a_session_itself():
     assert [
         path
         for path, text in SOURCES.items()
-        if OWN_SESSION.search(text) and not path.startswith("cmd/process/blocking_zk_client.")
+        if OWN_SESSION.search(text) and not path.startswith("cmd/zk_client/blocking_zk_client.")
     ] == []

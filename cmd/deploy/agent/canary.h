@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "cmd/kafka/common/client_session.h"
+#include "cmd/kafka_client/client_session.h"
 #include "core/base/failure.h"
 
 namespace kz::deploy {

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "cmd/deploy/agent/handlers.h"
-#include "cmd/kafka/common/client_session.h"
+#include "cmd/kafka_client/client_session.h"
 #include "net/tls/tls_handshake.h"
 
 namespace kz::deploy {

@@ -7,7 +7,7 @@
 #include <mutex>
 
 #include "cmd/deploy/model/cluster_requests.h"
-#include "cmd/kafka/common/client_session.h"
+#include "cmd/kafka_client/client_session.h"
 
 namespace kz::deploy {
 

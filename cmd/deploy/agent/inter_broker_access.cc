@@ -19,7 +19,7 @@
 #include "cmd/deploy/system/files.h"
 #include "cmd/environment/config_providers.h"
 #include "cmd/environment/issuer_keys.h"
-#include "cmd/kafka/common/client_keys.h"
+#include "cmd/kafka_client/client_keys.h"
 #include "core/base/result.h"
 #include "core/base/untrusted_files.h"
 #include "core/broker/security/listener_security.h"

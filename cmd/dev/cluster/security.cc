@@ -6,9 +6,9 @@
 #include <filesystem>
 
 #include "cmd/deploy/pki/certificates_x509.h"
-#include "cmd/process/blocking_zk_client.h"
 #include "cmd/process/random_bytes.h"
 #include "cmd/process/wall_clock.h"
+#include "cmd/zk_client/blocking_zk_client.h"
 #include "core/admin/znodes.h"
 #include "core/kafka/znode/paths.h"
 #include "core/kafka/znode/payloads.h"

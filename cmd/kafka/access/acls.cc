@@ -3,9 +3,9 @@
 #include <iostream>
 
 #include "cmd/cli/command_line.h"
-#include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/value_errors.h"
 #include "cmd/process/logging.h"
+#include "cmd/tool/java_text.h"
 #include "core/admin/propagation.h"
 #include "core/text/join.h"
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "cmd/cli/command.h"
-#include "cmd/kafka/common/tool.h"
+#include "cmd/tool/tool.h"
 #include "core/admin/acls.h"
 
 namespace kz::cmd {

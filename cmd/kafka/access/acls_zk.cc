@@ -5,8 +5,8 @@
 #include <thread>
 
 #include "cmd/kafka/access/acls.h"
-#include "cmd/kafka/common/zk_clusters.h"
-#include "cmd/kafka/common/znodes.h"
+#include "cmd/zk_client/zk_clusters.h"
+#include "cmd/zk_client/znodes.h"
 #include "core/broker/security/acl.h"
 #include "core/config/config_table.h"
 #include "core/text/text.h"

@@ -7,10 +7,10 @@
 #include <ctime>
 
 #include "cmd/cli/command_line.h"
-#include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/option_rules.h"
-#include "cmd/kafka/common/tool.h"
 #include "cmd/process/logging.h"
+#include "cmd/tool/java_text.h"
+#include "cmd/tool/tool.h"
 #include "core/admin/credentials.h"
 #include "core/base/failure.h"
 #include "core/bytes/base64.h"

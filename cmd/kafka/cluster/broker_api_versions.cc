@@ -5,8 +5,8 @@
 
 #include "cmd/cli/command_line.h"
 #include "cmd/kafka/common/option_rules.h"
-#include "cmd/kafka/common/tool.h"
 #include "cmd/process/logging.h"
+#include "cmd/tool/tool.h"
 
 namespace kz::cmd {
 namespace {

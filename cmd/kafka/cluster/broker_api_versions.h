@@ -4,7 +4,7 @@
 #include <expected>
 
 #include "cmd/cli/command.h"
-#include "cmd/kafka/common/tool.h"
+#include "cmd/tool/tool.h"
 #include "core/admin/brokers.h"
 #include "core/kafka/releases.h"
 

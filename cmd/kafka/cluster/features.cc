@@ -4,9 +4,9 @@
 #include <cstdio>
 
 #include "cmd/cli/command_line.h"
-#include "cmd/kafka/common/java_text.h"
-#include "cmd/kafka/common/tool.h"
 #include "cmd/process/logging.h"
+#include "cmd/tool/java_text.h"
+#include "cmd/tool/tool.h"
 #include "core/text/join.h"
 #include "core/text/number.h"
 #include "core/text/text.h"

@@ -4,11 +4,11 @@
 #include <boost/json.hpp>
 
 #include "cmd/cli/command_line.h"
-#include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/left_out.h"
 #include "cmd/kafka/common/option_rules.h"
-#include "cmd/kafka/common/tool.h"
 #include "cmd/process/logging.h"
+#include "cmd/tool/java_text.h"
+#include "cmd/tool/tool.h"
 #include "core/admin/cluster.h"
 #include "core/text/join.h"
 

@@ -1,7 +1,7 @@
 #include "cmd/kafka/cluster/quorum_voters.h"
 
-#include "cmd/kafka/common/java_text.h"
-#include "cmd/kafka/common/properties_file.h"
+#include "cmd/kafka_client/properties_file.h"
+#include "cmd/tool/java_text.h"
 #include "core/admin/cluster.h"
 #include "core/admin/quorum.h"
 #include "core/config/parse_endpoint.h"

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "cmd/kafka/common/tool.h"
+#include "cmd/tool/tool.h"
 #include "core/kafka/endpoint.h"
 
 namespace kz::cmd {

@@ -4,9 +4,9 @@
 #include <functional>
 #include <utility>
 
+#include "cmd/checks/health_check.h"
 #include "cmd/cli/command_line.h"
 #include "cmd/cli/hint_target.h"
-#include "cmd/kafka/common/health_check.h"
 #include "cmd/process/logging.h"
 #include "core/admin/browse/record_lag.h"
 #include "core/admin/diagnosis.h"

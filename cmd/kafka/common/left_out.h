@@ -4,7 +4,7 @@
 #include <set>
 #include <string>
 
-#include "cmd/kafka/common/tool.h"
+#include "cmd/tool/tool.h"
 #include "core/admin/browse/record_scan.h"
 #include "core/admin/group_lag.h"
 #include "core/admin/groups.h"

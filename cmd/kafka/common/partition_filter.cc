@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "cmd/kafka/common/java_text.h"
+#include "cmd/tool/java_text.h"
 
 namespace kz::cmd {
 namespace {

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "cmd/kafka/common/tool_error.h"
+#include "cmd/kafka_client/tool_error.h"
 #include "core/admin/topic_filter.h"
 
 namespace kz::cmd {

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "cmd/cli/command_line.h"
-#include "cmd/kafka/common/error_hints.h"
+#include "cmd/kafka_client/error_hints.h"
 
 namespace kz::cmd {
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "cmd/kafka/common/tool_error.h"
+#include "cmd/kafka_client/tool_error.h"
 #include "core/config/config_table.h"
 
 namespace kz::cmd {

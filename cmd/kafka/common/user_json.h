@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "cmd/kafka/common/tool.h"
+#include "cmd/tool/tool.h"
 
 namespace boost::json {
 class value;

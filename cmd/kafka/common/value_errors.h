@@ -5,8 +5,8 @@
 #include <limits>
 
 #include "cmd/cli/command.h"
-#include "cmd/kafka/common/client_config.h"
-#include "cmd/kafka/common/tool.h"
+#include "cmd/kafka_client/client_config.h"
+#include "cmd/tool/tool.h"
 
 namespace kz::cmd {
 

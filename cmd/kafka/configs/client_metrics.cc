@@ -3,10 +3,10 @@
 #include <algorithm>
 
 #include "cmd/cli/command_line.h"
-#include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/option_rules.h"
-#include "cmd/kafka/common/tool.h"
 #include "cmd/process/logging.h"
+#include "cmd/tool/java_text.h"
+#include "cmd/tool/tool.h"
 #include "core/admin/configs.h"
 #include "core/base/failure.h"
 #include "core/kafka/config_resource.h"

@@ -4,8 +4,8 @@
 #include <ranges>
 
 #include "cmd/cli/command_line.h"
-#include "cmd/kafka/common/client_keys.h"
 #include "cmd/kafka/configs/config_meanings.h"
+#include "cmd/kafka_client/client_keys.h"
 #include "cmd/terminal/rows.h"
 #include "core/config/config_table.h"
 #include "core/sasl/builtin_classes.h"

@@ -4,11 +4,11 @@
 
 #include "cmd/cli/command_line.h"
 #include "cmd/cli/own_syntax.h"
-#include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/option_rules.h"
 #include "cmd/kafka/common/topic_config.h"
 #include "cmd/kafka/configs/config_explain.h"
 #include "cmd/process/logging.h"
+#include "cmd/tool/java_text.h"
 #include "core/text/join.h"
 
 namespace kz::cmd {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "cmd/cli/command.h"
-#include "cmd/kafka/common/tool.h"
+#include "cmd/tool/tool.h"
 
 namespace kz::cmd {
 

@@ -2,11 +2,11 @@
 // Source: ConfigCommand.scala @ 3.4.0.
 #include <algorithm>
 
-#include "cmd/kafka/common/error_hints.h"
-#include "cmd/kafka/common/java_text.h"
-#include "cmd/kafka/common/scram_salt.h"
 #include "cmd/kafka/configs/configs.h"
 #include "cmd/kafka/configs/stored_secrets.h"
+#include "cmd/kafka_client/error_hints.h"
+#include "cmd/kafka_client/scram_salt.h"
+#include "cmd/tool/java_text.h"
 #include "core/admin/credentials.h"
 #include "core/admin/quotas.h"
 #include "core/base/failure.h"

@@ -2,9 +2,9 @@
 #include <algorithm>
 #include <set>
 
-#include "cmd/kafka/common/java_text.h"
-#include "cmd/kafka/common/properties_file.h"
 #include "cmd/kafka/configs/configs.h"
+#include "cmd/kafka_client/properties_file.h"
+#include "cmd/tool/java_text.h"
 #include "core/base/failure.h"
 #include "core/config/config_table.h"
 #include "core/sasl/scram.h"

@@ -1,9 +1,9 @@
 // kz configs for topics, brokers, broker loggers, client metrics and groups. Source: ConfigCommand.scala @ 3.9.1.
 #include <algorithm>
 
-#include "cmd/kafka/common/error_hints.h"
-#include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/configs/configs.h"
+#include "cmd/kafka_client/error_hints.h"
+#include "cmd/tool/java_text.h"
 #include "core/admin/configs.h"
 #include "core/admin/propagation.h"
 #include "core/kafka/config_resource.h"

@@ -3,13 +3,13 @@
 #include <algorithm>
 
 #include "cmd/environment/system_properties.h"
-#include "cmd/kafka/common/java_text.h"
-#include "cmd/kafka/common/scram_salt.h"
 #include "cmd/kafka/common/topic_config.h"
-#include "cmd/kafka/common/zk_clusters.h"
-#include "cmd/kafka/common/znodes.h"
 #include "cmd/kafka/configs/configs.h"
 #include "cmd/kafka/configs/stored_secrets.h"
+#include "cmd/kafka_client/scram_salt.h"
+#include "cmd/tool/java_text.h"
+#include "cmd/zk_client/zk_clusters.h"
+#include "cmd/zk_client/znodes.h"
 #include "core/broker/admin/client_configs.h"
 #include "core/config/config_table.h"
 #include "core/config/dynamic_config.h"

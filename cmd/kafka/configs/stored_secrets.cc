@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "cmd/kafka/common/java_text.h"
 #include "cmd/process/random_bytes.h"
+#include "cmd/tool/java_text.h"
 #include "core/broker/security/password_encoder.h"
 #include "core/config/config_table.h"
 #include "core/sasl/scram.h"

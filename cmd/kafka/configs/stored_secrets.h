@@ -6,7 +6,7 @@
 #include <map>
 #include <string>
 
-#include "cmd/kafka/common/tool.h"
+#include "cmd/tool/tool.h"
 
 namespace kz::cmd {
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include <utility>
-#include "cmd/kafka/common/tool_error.h"
+#include "cmd/kafka_client/tool_error.h"
 
 namespace kz::cmd {
 

@@ -4,14 +4,14 @@
 #include <cstdio>
 
 #include "cmd/cli/command_line.h"
-#include "cmd/kafka/common/java_text.h"
-#include "cmd/kafka/common/plain_error.h"
-#include "cmd/kafka/common/tool.h"
 #include "cmd/kafka/common/value_errors.h"
 #include "cmd/kafka/dump/dump_file.h"
 #include "cmd/kafka/dump/dump_printer.h"
+#include "cmd/kafka_client/plain_error.h"
 #include "cmd/process/logging.h"
 #include "cmd/terminal/output.h"
+#include "cmd/tool/java_text.h"
+#include "cmd/tool/tool.h"
 #include "storage/kafka/names.h"
 
 namespace kz::cmd {

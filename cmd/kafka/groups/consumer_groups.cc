@@ -6,11 +6,11 @@
 #include <cstdio>
 
 #include "cmd/cli/command_line.h"
-#include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/left_out.h"
 #include "cmd/kafka/common/value_errors.h"
 #include "cmd/kafka/groups/re2_syntax.h"
 #include "cmd/process/logging.h"
+#include "cmd/tool/java_text.h"
 #include "core/text/join.h"
 #include "core/text/text.h"
 

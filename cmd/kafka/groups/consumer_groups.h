@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "cmd/cli/command.h"
-#include "cmd/kafka/common/tool.h"
+#include "cmd/tool/tool.h"
 #include "core/admin/group_lag.h"
 #include "core/admin/groups.h"
 #include "core/base/failure.h"

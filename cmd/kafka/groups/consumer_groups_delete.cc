@@ -4,9 +4,9 @@
 #include <algorithm>
 #include <map>
 
-#include "cmd/kafka/common/grant_hint.h"
-#include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/groups/consumer_groups.h"
+#include "cmd/kafka_client/grant_hint.h"
+#include "cmd/tool/java_text.h"
 #include "core/text/escape.h"
 #include "core/text/join.h"
 

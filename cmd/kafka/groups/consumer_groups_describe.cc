@@ -5,9 +5,9 @@
 #include <cstdio>
 #include <iterator>
 
-#include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/left_out.h"
 #include "cmd/kafka/groups/consumer_groups.h"
+#include "cmd/tool/java_text.h"
 #include "core/text/join.h"
 
 namespace kz::cmd {

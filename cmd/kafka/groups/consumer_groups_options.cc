@@ -2,9 +2,9 @@
 // Source: ConsumerGroupCommandOptions.checkArgs() @ 3.4.0.
 #include <algorithm>
 
-#include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/option_rules.h"
 #include "cmd/kafka/groups/consumer_groups.h"
+#include "cmd/tool/java_text.h"
 #include "core/base/failure.h"
 
 namespace kz::cmd {

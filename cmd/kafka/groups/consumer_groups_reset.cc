@@ -5,13 +5,13 @@
 #include <utility>
 
 #include "cmd/cli/command_line.h"
-#include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/time_argument.h"
 #include "cmd/kafka/common/user_json.h"
 #include "cmd/kafka/common/value_errors.h"
 #include "cmd/kafka/groups/consumer_groups.h"
 #include "cmd/kafka/groups/reset_plan.h"
 #include "cmd/process/wall_clock.h"
+#include "cmd/tool/java_text.h"
 #include "core/admin/offset_reset.h"
 #include "core/base/log.h"
 #include "core/text/duration.h"

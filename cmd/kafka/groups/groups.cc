@@ -3,10 +3,10 @@
 #include <algorithm>
 
 #include "cmd/cli/command_line.h"
-#include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/option_rules.h"
 #include "cmd/kafka/groups/consumer_groups.h"
 #include "cmd/process/logging.h"
+#include "cmd/tool/java_text.h"
 #include "core/text/text.h"
 #include "core/text/utf8.h"
 

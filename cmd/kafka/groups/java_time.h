@@ -4,7 +4,7 @@
 #include <expected>
 #include <string>
 
-#include "cmd/kafka/common/tool.h"
+#include "cmd/tool/tool.h"
 
 namespace kz::cmd {
 

@@ -12,9 +12,9 @@
 #include <utility>
 #include <vector>
 
+#include "cmd/checks/health_check.h"
 #include "cmd/cli/command_line.h"
 #include "cmd/cli/hint_target.h"
-#include "cmd/kafka/common/health_check.h"
 #include "cmd/kafka/common/left_out.h"
 #include "cmd/kafka/groups/consumer_groups.h"
 #include "cmd/process/logging.h"

@@ -5,8 +5,8 @@
 
 #include <algorithm>
 
-#include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/groups/consumer_groups.h"
+#include "cmd/tool/java_text.h"
 
 namespace kz::cmd {
 namespace {

@@ -6,7 +6,7 @@
 #include <expected>
 #include <string>
 
-#include "cmd/kafka/common/tool.h"
+#include "cmd/tool/tool.h"
 #include "core/admin/offset_reset.h"
 
 namespace kz::cmd {

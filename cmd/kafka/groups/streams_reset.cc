@@ -5,12 +5,12 @@
 #include <algorithm>
 
 #include "cmd/cli/command_line.h"
-#include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/option_rules.h"
 #include "cmd/kafka/common/user_json.h"
 #include "cmd/kafka/common/value_errors.h"
 #include "cmd/kafka/groups/reset_plan.h"
 #include "cmd/process/logging.h"
+#include "cmd/tool/java_text.h"
 #include "core/admin/offset_reset.h"
 #include "core/admin/topics.h"
 #include "core/kafka/storage_format/scala_order.h"

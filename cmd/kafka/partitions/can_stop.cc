@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "cmd/cli/command_line.h"
-#include "cmd/kafka/common/tool.h"
 #include "cmd/kafka/partitions/broker_arguments.h"
 #include "cmd/process/logging.h"
 #include "cmd/process/wait_policy.h"
+#include "cmd/tool/tool.h"
 #include "core/admin/cluster.h"
 #include "core/admin/partitions/stop_safety.h"
 

@@ -1,9 +1,9 @@
 #include "cmd/kafka/partitions/delete_records.h"
 
 #include "cmd/cli/command_line.h"
-#include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/option_rules.h"
 #include "cmd/process/logging.h"
+#include "cmd/tool/java_text.h"
 #include "core/admin/records.h"
 #include "core/text/join.h"
 

@@ -3,11 +3,11 @@
 #include <unistd.h>
 
 #include "cmd/cli/command_line.h"
-#include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/option_rules.h"
-#include "cmd/kafka/common/zk_clusters.h"
-#include "cmd/kafka/common/znodes.h"
 #include "cmd/process/logging.h"
+#include "cmd/tool/java_text.h"
+#include "cmd/zk_client/zk_clusters.h"
+#include "cmd/zk_client/znodes.h"
 #include "core/admin/offline_partitions.h"
 #include "core/admin/propagation.h"
 #include "core/admin/reassignments.h"

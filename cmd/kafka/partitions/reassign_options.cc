@@ -1,9 +1,9 @@
 // The options of kz reassign-partitions and their validation. Source: validateAndParseArgs() @ 3.4.0 and 2.7.1.
 #include <algorithm>
 
-#include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/option_rules.h"
 #include "cmd/kafka/partitions/reassign_partitions.h"
+#include "cmd/tool/java_text.h"
 #include "core/text/join.h"
 
 namespace kz::cmd {

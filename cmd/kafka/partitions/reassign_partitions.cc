@@ -1,10 +1,10 @@
 #include "cmd/kafka/partitions/reassign_partitions.h"
 
 #include "cmd/cli/command_line.h"
-#include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/value_errors.h"
 #include "cmd/process/logging.h"
 #include "cmd/process/wait_policy.h"
+#include "cmd/tool/java_text.h"
 #include "core/admin/partitions/reassignment_plan.h"
 #include "core/admin/reassignments.h"
 #include "core/text/join.h"

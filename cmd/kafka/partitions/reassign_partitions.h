@@ -5,8 +5,8 @@
 #include <string>
 
 #include "cmd/cli/command.h"
-#include "cmd/kafka/common/tool.h"
 #include "cmd/kafka/partitions/reassign_plan.h"
+#include "cmd/tool/tool.h"
 
 namespace kz::cmd {
 

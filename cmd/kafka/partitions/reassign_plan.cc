@@ -1,6 +1,6 @@
 #include "cmd/kafka/partitions/reassign_plan.h"
 
-#include "cmd/kafka/common/java_text.h"
+#include "cmd/tool/java_text.h"
 #include "core/text/join.h"
 
 namespace kz::cmd {

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "cmd/kafka/common/reassignment_file.h"
 #include "cmd/kafka/common/user_json.h"
+#include "cmd/kafka_client/reassignment_file.h"
 #include "core/admin/partitions/reassignment_plan.h"
 
 namespace kz::cmd {

@@ -1,9 +1,9 @@
 // kz reassign-partitions --zookeeper: reads and writes the reassignment and throttle znodes directly, as the tool of
 // Kafka 2.x did. Source: ReassignPartitionsCommand.scala @ 2.7.1.
-#include "cmd/kafka/common/java_text.h"
-#include "cmd/kafka/common/zk_clusters.h"
-#include "cmd/kafka/common/znodes.h"
 #include "cmd/kafka/partitions/reassign_partitions.h"
+#include "cmd/tool/java_text.h"
+#include "cmd/zk_client/zk_clusters.h"
+#include "cmd/zk_client/znodes.h"
 #include "core/kafka/znode/paths.h"
 #include "core/text/join.h"
 

@@ -9,11 +9,11 @@
 #include <utility>
 
 #include "cmd/cli/command_line.h"
-#include "cmd/kafka/common/tool.h"
 #include "cmd/kafka/partitions/broker_arguments.h"
 #include "cmd/kafka/partitions/rebalance_output.h"
 #include "cmd/process/end_signal.h"
 #include "cmd/process/logging.h"
+#include "cmd/tool/tool.h"
 #include "core/admin/cluster.h"
 #include "core/admin/partitions/rebalance.h"
 #include "core/base/log_levels.h"

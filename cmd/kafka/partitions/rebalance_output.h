@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include "cmd/kafka/common/tool.h"
+#include "cmd/tool/tool.h"
 #include "core/admin/partitions/rebalance.h"
 
 namespace kz::cmd {

@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "cmd/cli/command_line.h"
-#include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/option_rules.h"
 #include "cmd/process/logging.h"
+#include "cmd/tool/java_text.h"
 #include "core/admin/partitions/replica_verification.h"
 #include "core/admin/topics.h"
 

@@ -5,8 +5,8 @@
 #include <expected>
 
 #include "cmd/cli/command.h"
-#include "cmd/kafka/common/client_config.h"
-#include "cmd/kafka/common/tool_error.h"
+#include "cmd/kafka_client/client_config.h"
+#include "cmd/kafka_client/tool_error.h"
 #include "core/client/consumer/consumer.h"
 #include "core/client/producer/producer.h"
 

@@ -12,13 +12,13 @@
 #include <mutex>
 
 #include "cmd/cli/command_line.h"
-#include "cmd/kafka/common/client_session.h"
-#include "cmd/kafka/common/error_hints.h"
-#include "cmd/kafka/common/grant_hint.h"
-#include "cmd/kafka/common/plain_error.h"
-#include "cmd/kafka/common/properties_file.h"
 #include "cmd/kafka/records/client_setup.h"
 #include "cmd/kafka/records/line_reader.h"
+#include "cmd/kafka_client/client_session.h"
+#include "cmd/kafka_client/error_hints.h"
+#include "cmd/kafka_client/grant_hint.h"
+#include "cmd/kafka_client/plain_error.h"
+#include "cmd/kafka_client/properties_file.h"
 #include "cmd/process/end_signal.h"
 #include "cmd/process/logging.h"
 #include "core/base/log.h"

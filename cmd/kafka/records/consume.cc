@@ -9,15 +9,15 @@
 #include <utility>
 
 #include "cmd/cli/command_line.h"
-#include "cmd/kafka/common/grant_hint.h"
 #include "cmd/kafka/common/left_out.h"
 #include "cmd/kafka/common/time_argument.h"
-#include "cmd/kafka/common/tool.h"
 #include "cmd/kafka/records/consume_group.h"
 #include "cmd/kafka/records/record_printer.h"
+#include "cmd/kafka_client/grant_hint.h"
 #include "cmd/process/end_signal.h"
 #include "cmd/process/logging.h"
 #include "cmd/process/wall_clock.h"
+#include "cmd/tool/tool.h"
 #include "core/admin/browse/record_scan.h"
 #include "core/base/saturating_add.h"
 #include "core/kafka/internal_topics.h"

@@ -5,9 +5,9 @@
 #include <map>
 #include <utility>
 
-#include "cmd/kafka/common/grant_hint.h"
 #include "cmd/kafka/records/client_setup.h"
 #include "cmd/kafka/records/record_source.h"
+#include "cmd/kafka_client/grant_hint.h"
 #include "cmd/process/end_signal.h"
 #include "core/admin/browse/partition_fetcher.h"
 #include "core/text/escape.h"

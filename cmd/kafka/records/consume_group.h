@@ -3,8 +3,8 @@
 #include <cstdint>
 
 #include "cmd/kafka/common/left_out.h"
-#include "cmd/kafka/common/tool.h"
 #include "cmd/kafka/records/record_printer.h"
+#include "cmd/tool/tool.h"
 #include "core/admin/browse/record_scan.h"
 
 namespace kz::cmd {

@@ -3,15 +3,15 @@
 #include <fmt/format.h>
 
 #include "cmd/cli/command_line.h"
-#include "cmd/kafka/common/plain_error.h"
-#include "cmd/kafka/common/tool.h"
 #include "cmd/kafka/common/value_errors.h"
 #include "cmd/kafka/records/client_setup.h"
 #include "cmd/kafka/records/consumer_meter.h"
 #include "cmd/kafka/records/java_date.h"
 #include "cmd/kafka/records/metrics_table.h"
 #include "cmd/kafka/records/shared_options.h"
+#include "cmd/kafka_client/plain_error.h"
 #include "cmd/process/logging.h"
+#include "cmd/tool/tool.h"
 #include "core/text/java_regex.h"
 #include "core/text/number.h"
 

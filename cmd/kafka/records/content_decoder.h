@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "cmd/kafka/common/content_filter.h"
 #include "cmd/kafka/records/schema_source.h"
+#include "cmd/schemas/content_filter.h"
 
 namespace kz::cmd {
 

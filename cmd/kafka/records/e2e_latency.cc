@@ -8,15 +8,15 @@
 #include <utility>
 
 #include "cmd/cli/command_line.h"
-#include "cmd/kafka/common/grant_hint.h"
 #include "cmd/kafka/common/java_random.h"
-#include "cmd/kafka/common/java_text.h"
-#include "cmd/kafka/common/tool.h"
 #include "cmd/kafka/records/client_setup.h"
 #include "cmd/kafka/records/load_stats.h"
 #include "cmd/kafka/records/record_source.h"
+#include "cmd/kafka_client/grant_hint.h"
 #include "cmd/process/logging.h"
 #include "cmd/process/wall_clock.h"
+#include "cmd/tool/java_text.h"
+#include "cmd/tool/tool.h"
 #include "core/admin/records.h"
 #include "core/admin/topics.h"
 #include "core/text/java_number.h"

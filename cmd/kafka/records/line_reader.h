@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "cmd/kafka/common/client_config.h"
+#include "cmd/kafka_client/client_config.h"
 #include "core/text/java_regex.h"
 
 namespace kz::cmd {

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "cmd/kafka/common/client_config.h"
+#include "cmd/kafka_client/client_config.h"
 #include "core/client/consumer/record_reader.h"
 #include "core/text/java_number.h"
 

@@ -8,11 +8,11 @@
 #include <utility>
 
 #include "cmd/cli/command_line.h"
-#include "cmd/kafka/common/plain_error.h"
 #include "cmd/kafka/common/value_errors.h"
 #include "cmd/kafka/records/client_setup.h"
 #include "cmd/kafka/records/record_source.h"
 #include "cmd/kafka/records/shared_options.h"
+#include "cmd/kafka_client/plain_error.h"
 #include "cmd/process/end_signal.h"
 #include "cmd/process/logging.h"
 #include "core/admin/topic_filter.h"

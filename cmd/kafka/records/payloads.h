@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "cmd/kafka/common/client_config.h"
 #include "cmd/kafka/common/java_random.h"
+#include "cmd/kafka_client/client_config.h"
 #include "core/bytes/slab.h"
 
 namespace kz::cmd {

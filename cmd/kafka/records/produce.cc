@@ -16,13 +16,13 @@
 #include <utility>
 
 #include "cmd/cli/command_line.h"
-#include "cmd/kafka/common/grant_hint.h"
-#include "cmd/kafka/common/plain_error.h"
-#include "cmd/kafka/common/tool.h"
 #include "cmd/kafka/records/client_setup.h"
 #include "cmd/kafka/records/schema_source.h"
+#include "cmd/kafka_client/grant_hint.h"
+#include "cmd/kafka_client/plain_error.h"
 #include "cmd/process/end_signal.h"
 #include "cmd/process/logging.h"
+#include "cmd/tool/tool.h"
 #include "core/admin/browse/record.h"
 #include "core/admin/browse/topic_offsets.h"
 #include "core/base/failure.h"

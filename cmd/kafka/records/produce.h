@@ -4,7 +4,7 @@
 #include <string>
 
 #include "cmd/cli/command.h"
-#include "cmd/kafka/common/tool.h"
+#include "cmd/tool/tool.h"
 #include "core/admin/browse/record.h"
 
 namespace kz::cmd {

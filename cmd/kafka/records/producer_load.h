@@ -4,9 +4,9 @@
 #include <functional>
 #include <string>
 
-#include "cmd/kafka/common/client_session.h"
 #include "cmd/kafka/records/load_stats.h"
 #include "cmd/kafka/records/payloads.h"
+#include "cmd/kafka_client/client_session.h"
 #include "core/client/producer/producer.h"
 
 namespace kz::cmd {

@@ -7,13 +7,13 @@
 #include <future>
 
 #include "cmd/cli/command_line.h"
-#include "cmd/kafka/common/plain_error.h"
-#include "cmd/kafka/common/tool.h"
 #include "cmd/kafka/records/client_setup.h"
 #include "cmd/kafka/records/metrics_table.h"
 #include "cmd/kafka/records/producer_load.h"
+#include "cmd/kafka_client/plain_error.h"
 #include "cmd/process/end_signal.h"
 #include "cmd/process/logging.h"
+#include "cmd/tool/tool.h"
 #include "core/text/number.h"
 #include "storage/fs.h"
 

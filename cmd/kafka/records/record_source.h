@@ -15,7 +15,7 @@
 #include <string>
 #include <vector>
 
-#include "cmd/kafka/common/client_session.h"
+#include "cmd/kafka_client/client_session.h"
 #include "core/client/consumer/consumer.h"
 
 namespace kz::cmd {

@@ -5,8 +5,8 @@
 #include <optional>
 #include <string>
 
-#include "cmd/kafka/common/record_schemas.h"
-#include "cmd/kafka/common/tool.h"
+#include "cmd/schemas/record_schemas.h"
+#include "cmd/tool/tool.h"
 #include "core/base/failure.h"
 
 namespace kz::cmd {

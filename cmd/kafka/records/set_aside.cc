@@ -13,11 +13,11 @@
 #include <thread>
 
 #include "cmd/cli/command_line.h"
-#include "cmd/kafka/common/tool.h"
 #include "cmd/kafka/records/produce.h"
 #include "cmd/kafka/records/record_printer.h"
 #include "cmd/process/logging.h"
 #include "cmd/process/wall_clock.h"
+#include "cmd/tool/tool.h"
 #include "core/admin/browse/record_scan.h"
 #include "core/admin/browse/topic_offsets.h"
 #include "core/admin/configs.h"

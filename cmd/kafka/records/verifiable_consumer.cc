@@ -4,14 +4,14 @@
 #include <utility>
 
 #include "cmd/cli/command_line.h"
-#include "cmd/kafka/common/command_context.h"
-#include "cmd/kafka/common/plain_error.h"
 #include "cmd/kafka/records/client_setup.h"
 #include "cmd/kafka/records/record_source.h"
 #include "cmd/kafka/records/verifiable.h"
+#include "cmd/kafka_client/plain_error.h"
 #include "cmd/process/end_signal.h"
 #include "cmd/process/logging.h"
 #include "cmd/process/wait_policy.h"
+#include "cmd/tool/command_context.h"
 #include "core/client/consumer/record_reader.h"
 #include "core/text/join.h"
 #include "core/text/text.h"

@@ -4,10 +4,10 @@
 #include <future>
 
 #include "cmd/cli/command_line.h"
-#include "cmd/kafka/common/client_session.h"
-#include "cmd/kafka/common/plain_error.h"
 #include "cmd/kafka/records/client_setup.h"
 #include "cmd/kafka/records/verifiable.h"
+#include "cmd/kafka_client/client_session.h"
+#include "cmd/kafka_client/plain_error.h"
 #include "cmd/process/end_signal.h"
 #include "cmd/process/logging.h"
 #include "cmd/process/wall_clock.h"

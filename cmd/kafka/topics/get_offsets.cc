@@ -4,12 +4,12 @@
 #include <cstdio>
 
 #include "cmd/cli/command_line.h"
-#include "cmd/kafka/common/java_text.h"
 #include "cmd/kafka/common/option_rules.h"
 #include "cmd/kafka/common/partition_filter.h"
-#include "cmd/kafka/common/tool.h"
 #include "cmd/kafka/common/value_errors.h"
 #include "cmd/process/logging.h"
+#include "cmd/tool/java_text.h"
+#include "cmd/tool/tool.h"
 #include "core/admin/records.h"
 #include "core/text/number.h"
 

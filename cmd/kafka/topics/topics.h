@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "cmd/cli/command.h"
-#include "cmd/kafka/common/java_text.h"
-#include "cmd/kafka/common/tool.h"
 #include "cmd/terminal/output.h"
+#include "cmd/tool/java_text.h"
+#include "cmd/tool/tool.h"
 #include "core/admin/topics.h"
 #include "core/base/failure.h"
 

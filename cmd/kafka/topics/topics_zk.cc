@@ -2,11 +2,11 @@
 // Source: TopicCommand.scala (ZookeeperTopicService), AdminZkClient.scala @ 2.7.1.
 #include <algorithm>
 
-#include "cmd/kafka/common/error_hints.h"
 #include "cmd/kafka/common/topic_config.h"
-#include "cmd/kafka/common/zk_clusters.h"
-#include "cmd/kafka/common/znodes.h"
 #include "cmd/kafka/topics/topics.h"
+#include "cmd/kafka_client/error_hints.h"
+#include "cmd/zk_client/zk_clusters.h"
+#include "cmd/zk_client/znodes.h"
 #include "core/broker/admin/topic_rules.h"
 #include "core/broker/topic_name.h"
 #include "core/config/config_table.h"

@@ -9,7 +9,7 @@
 #include "cmd/cli/help.h"
 #include "cmd/process/wall_clock.h"
 #include "cmd/terminal/output.h"
-#include "cmd/zookeeper/common/zk_cli_text.h"
+#include "cmd/zk_client/zk_cli_text.h"
 #include "cmd/zookeeper/common/zk_snapshot_tree.h"
 #include "cmd/zookeeper/offline/zk_tools.h"
 #include "core/base/failure.h"

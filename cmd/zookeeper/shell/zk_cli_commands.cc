@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "cmd/process/wait_policy.h"
-#include "cmd/zookeeper/common/zk_cli_text.h"
+#include "cmd/zk_client/zk_cli_text.h"
 #include "core/text/host_port.h"
 #include "core/text/number.h"
 

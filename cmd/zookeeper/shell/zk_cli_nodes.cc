@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "cmd/cli/command.h"
-#include "cmd/zookeeper/common/zk_cli_text.h"
+#include "cmd/zk_client/zk_cli_text.h"
 #include "cmd/zookeeper/shell/zk_cli_commands.h"
 #include "core/bytes/base64.h"
 #include "core/text/join.h"

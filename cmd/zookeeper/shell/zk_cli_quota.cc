@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <map>
 
-#include "cmd/zookeeper/common/zk_cli_text.h"
+#include "cmd/zk_client/zk_cli_text.h"
 #include "cmd/zookeeper/shell/zk_cli_commands.h"
 #include "core/text/number.h"
 #include "core/zk/protocol/path.h"

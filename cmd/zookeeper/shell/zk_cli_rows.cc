@@ -4,7 +4,7 @@
 
 #include <optional>
 
-#include "cmd/zookeeper/common/zk_cli_text.h"
+#include "cmd/zk_client/zk_cli_text.h"
 #include "core/text/utf8.h"
 
 namespace kz::cmd {

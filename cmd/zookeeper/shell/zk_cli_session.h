@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "cmd/process/blocking_zk_client.h"
+#include "cmd/zk_client/blocking_zk_client.h"
 #include "cmd/zookeeper/shell/zk_cli_console.h"
 #include "core/admin/znodes.h"
 #include "core/bytes/reader.h"

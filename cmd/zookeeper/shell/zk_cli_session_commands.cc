@@ -4,7 +4,7 @@
 #include <cctype>
 
 #include "cmd/process/release.h"
-#include "cmd/zookeeper/common/zk_cli_text.h"
+#include "cmd/zk_client/zk_cli_text.h"
 #include "cmd/zookeeper/shell/zk_cli_commands.h"
 #include "core/text/java_hash_order.h"
 #include "core/text/join.h"

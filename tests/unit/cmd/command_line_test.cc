@@ -15,7 +15,7 @@
 #include "cmd/cli/help.h"
 #include "cmd/cli/own_syntax.h"
 #include "cmd/config_reference.h"
-#include "cmd/kafka/common/client_config.h"
+#include "cmd/kafka_client/client_config.h"
 #include "core/text/join.h"
 
 using namespace kz::cmd;

@@ -1,7 +1,7 @@
 // zk-cli's parsing and printing. Expected texts: ZooKeeper 3.8.0's zkCli.sh.
 #include "cmd/terminal/line_editor.h"
+#include "cmd/zk_client/zk_cli_text.h"
 #include "cmd/zookeeper/common/zk_cli_args.h"
-#include "cmd/zookeeper/common/zk_cli_text.h"
 #include "tests/unit/failure_text.h"
 
 #include <doctest/doctest.h>

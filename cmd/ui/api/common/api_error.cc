@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "cmd/kafka/common/error_hints.h"
+#include "cmd/kafka_client/error_hints.h"
 
 namespace kz::cmd::ui {
 namespace {

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "cmd/checks/cluster_checks.h"
-#include "cmd/process/four_letter_client.h"
 #include "cmd/process/tool_runtime.h"
+#include "cmd/zk_client/four_letter_client.h"
 #include "core/base/backoff.h"
 #include "core/text/escape.h"
 #include "core/text/host_port.h"

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "cmd/checks/finding.h"
-#include "cmd/kafka/common/schema_store.h"
+#include "cmd/schemas/schema_store.h"
 #include "cmd/ui/api/common/cached.h"
 #include "cmd/ui/api/common/fair_workers.h"
 #include "cmd/ui/api/common/history.h"

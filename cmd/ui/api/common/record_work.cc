@@ -6,7 +6,7 @@
 #include <boost/json.hpp>
 #include <utility>
 
-#include "cmd/kafka/common/record_schemas.h"
+#include "cmd/schemas/record_schemas.h"
 #include "core/base/failure.h"
 #include "core/text/byte_size.h"
 

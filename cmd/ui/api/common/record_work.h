@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "cmd/kafka/common/content_filter.h"
+#include "cmd/schemas/content_filter.h"
 #include "cmd/ui/api/common/call.h"
 #include "core/admin/browse/record_scan.h"
 

@@ -3,7 +3,7 @@
 #include <boost/json.hpp>
 #include <utility>
 
-#include "cmd/kafka/common/reassignment_file.h"
+#include "cmd/kafka_client/reassignment_file.h"
 #include "cmd/ui/api/handlers/handlers.h"
 #include "core/admin/partitions/reassignment_plan.h"
 #include "core/admin/transactions.h"

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "cmd/ui/api/handlers/handlers.h"
-#include "cmd/zookeeper/common/zk_cli_text.h"
+#include "cmd/zk_client/zk_cli_text.h"
 #include "core/broker/zk/znode_acl.h"
 #include "core/bytes/base64.h"
 #include "core/text/join.h"

@@ -1,9 +1,9 @@
 // The problems that kz status detects, and the output of kz config explain.
 #include <doctest/doctest.h>
 
-#include "cmd/kafka/common/client_keys.h"
 #include "cmd/kafka/configs/config_explain.h"
 #include "cmd/kafka/configs/config_meanings.h"
+#include "cmd/kafka_client/client_keys.h"
 #include "core/admin/diagnosis.h"
 #include "core/zk/config/config.h"
 

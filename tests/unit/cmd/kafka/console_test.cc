@@ -2,12 +2,12 @@
 // ConsoleProducer.LineMessageReader and DefaultMessageFormatter @ 3.4.0.
 #include <doctest/doctest.h>
 
-#include "cmd/kafka/common/client_keys.h"
 #include "cmd/kafka/records/client_setup.h"
 #include "cmd/kafka/records/console_consumer.h"
 #include "cmd/kafka/records/console_producer.h"
 #include "cmd/kafka/records/line_reader.h"
 #include "cmd/kafka/records/message_formatter.h"
+#include "cmd/kafka_client/client_keys.h"
 #include "core/kafka/record/builder.h"
 
 namespace kz::cmd {

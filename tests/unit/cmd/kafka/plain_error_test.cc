@@ -1,5 +1,5 @@
 // How Java exception messages are simplified when a tool runs as `kz COMMAND`.
-#include "cmd/kafka/common/plain_error.h"
+#include "cmd/kafka_client/plain_error.h"
 
 #include <doctest/doctest.h>
 

@@ -1,0 +1,87 @@
+#include "cmd/checks/health_check.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "cmd/cli/command.h"
+#include "cmd/environment/system_properties.h"
+#include "cmd/environment/zk_tls.h"
+#include "cmd/zk_client/four_letter_client.h"
+#include "core/admin/diagnosis.h"
+#include "core/client/zk/zk_client.h"
+#include "core/text/host_port.h"
+#include "net/socket.h"
+
+namespace kz::cmd {
+namespace {
+
+constexpr int kSrvrTimeoutMs = 1000;
+
+// Returns the IP addresses and port of a server.
+std::vector<std::string> endpoints_of(const client::ZkConnectString::Host& server) {
+  std::vector<std::string> out;
+  for (const net::Address& address : net::resolve(server.host, server.port).value_or(std::vector<net::Address>())) {
+    out.push_back(host_port_text(address.ip(), server.port));
+  }
+  return out;
+}
+
+net::TlsConfig tool_zookeeper_tls() {
+  const auto system = load_system_properties(Launcher::kKafkaTool);
+  const auto tls = system ? zk_client_tls(*system) : std::unexpected(system.error());
+  if (!tls) hint("querying ZooKeeper without TLS: " + tls.error().text());
+  return tls.value_or(net::TlsConfig{});
+}
+
+}  // namespace
+
+std::vector<admin::ZooKeeperHealth> query_zookeeper_modes(const std::string& connect) {
+  std::vector<admin::ZooKeeperHealth> out;
+  const auto ensemble = client::parse_zk_connect(connect);
+  if (!ensemble) return out;
+  const net::TlsConfig tls = tool_zookeeper_tls();
+  std::set<std::string> seen;
+  for (const auto& server : ensemble->hosts) {
+    const std::vector<std::string> endpoints = endpoints_of(server);
+    if (std::ranges::any_of(endpoints, [&](const std::string& e) { return seen.contains(e); })) continue;  // an alias
+    seen.insert(endpoints.begin(), endpoints.end());
+    admin::ZooKeeperHealth health{host_port_text(server.host, server.port), {}};
+    const auto response = send_four_letter_word(server.host, server.port, "srvr", tls, kSrvrTimeoutMs);
+    constexpr std::string_view kMode = "Mode: ";
+    const size_t at = response ? response->find(kMode) : std::string::npos;
+    if (at != std::string::npos) {
+      health.mode = response->substr(at + kMode.size(), response->find('\n', at) - at - kMode.size());
+    } else if (response && lacks_quorum(*response)) {
+      health.mode = admin::kNoQuorumMode;
+    }
+    out.push_back(std::move(health));
+  }
+  return out;
+}
+
+std::chrono::seconds stalled_after(const Parsed& options) {
+  const char* name = kStalledAfterOption.name;
+  if (!options.has(name)) return admin::kDefaultStallWindow;
+  return std::chrono::seconds(std::max<int64_t>(options.number(name), 0));
+}
+
+std::expected<admin::ClusterDescription, ToolError> connect_for_health_check(AdminSession& session) {
+  session.set_timeout(admin::kFindClusterTimeoutMs);
+  auto cluster = session.run(admin::find_usable_cluster);
+  session.set_timeout(admin::kHealthTimeoutMs);
+  if (cluster) return std::move(*cluster);
+  ToolError error = cluster.error();
+  if (error.is_caused_by(kafka::ErrorCode::kBrokerNotAvailable)) error.hint = admin::kNoMetadataAdvice;
+  return std::unexpected(std::move(error));
+}
+
+std::expected<admin::ClusterStatus, ToolError> query_cluster_status(AdminSession& session,
+                                                                    std::chrono::seconds stall_window) {
+  KZ_TRY(const auto cluster, connect_for_health_check(session));
+  KZ_TRY(auto status, session.run(admin::fetch_cluster_status, {cluster, stall_window}));
+  status.zookeeper = query_zookeeper_modes(status.zookeeper_connect);
+  return status;
+}
+
+}  // namespace kz::cmd

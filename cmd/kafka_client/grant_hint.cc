@@ -1,0 +1,108 @@
+#include "cmd/kafka_client/grant_hint.h"
+
+#include <algorithm>
+#include <map>
+#include <string_view>
+#include "core/text/escape.h"
+#include "core/text/text.h"
+
+namespace kz::cmd {
+namespace {
+
+using kafka::ErrorCode;
+
+// The operations that an action needs on each type of resource, separated by spaces. Source: "Operations and Resources
+// on Protocols" in Kafka's documentation.
+struct NeededOperations {
+  std::string_view command;
+  std::string_view action;  // an option or the sub-command; empty matches every invocation
+  const char* topic = "Describe";
+  const char* group = "Describe";
+  const char* cluster = "Describe";
+  std::string_view argument = "";  // the type of resource that the command's first argument names
+};
+constexpr NeededOperations kNeededOperations[] = {
+    {.command = "acls", .action = "add", .cluster = "Alter"},
+    {.command = "acls", .action = "remove", .cluster = "Alter"},
+    {.command = "client-metrics", .action = "", .cluster = "AlterConfigs"},
+    {.command = "configs", .action = "alter", .topic = "Describe AlterConfigs", .cluster = "Alter AlterConfigs"},
+    {.command = "configs", .action = "", .topic = "Describe DescribeConfigs", .cluster = "Describe DescribeConfigs"},
+    {.command = "consume", .action = "", .topic = "Read", .group = "Read", .argument = "topic"},
+    {.command = "consumer-groups", .action = "delete", .group = "Delete"},
+    {.command = "consumer-groups", .action = "delete-offsets", .topic = "Read", .group = "Delete"},
+    {.command = "consumer-groups", .action = "reset-offsets", .topic = "Read", .group = "Read"},
+    {.command = "decommission", .action = "", .topic = "Describe AlterConfigs", .cluster = "Alter AlterConfigs"},
+    {.command = "delete-records", .action = "", .topic = "Delete"},
+    {.command = "e2e-latency", .action = "", .topic = "Create Read Write"},
+    {.command = "features", .action = "", .cluster = "Alter"},
+    {.command = "lag", .action = "", .argument = "group"},
+    {.command = "leader-election", .action = "", .cluster = "Alter"},
+    {.command = "preferred-replica-election", .action = "", .cluster = "Alter"},
+    {.command = "produce", .action = "", .topic = "Write", .argument = "topic"},
+    {.command = "reassign-partitions", .action = "list"},
+    {.command = "reassign-partitions", .action = "", .topic = "Describe AlterConfigs", .cluster = "Alter AlterConfigs"},
+    {.command = "rebalance", .action = "", .topic = "Describe AlterConfigs", .cluster = "Alter AlterConfigs"},
+    {.command = "streams-application-reset", .action = "", .topic = "Read Delete", .group = "Read"},
+    {.command = "topics", .action = "create", .topic = "Create"},
+    {.command = "topics", .action = "alter", .topic = "Alter"},
+    {.command = "topics", .action = "delete", .topic = "Delete"},
+    {.command = "topics", .action = "", .topic = "Describe DescribeConfigs"},
+    {.command = "transactions", .action = "abort", .topic = "Read", .cluster = "Alter"},
+    {.command = "transactions", .action = "", .topic = "Read"},
+};
+
+// The options of `kz acls` for each authorization error. They have placeholders until the command is known.
+std::map<ErrorCode, std::string>& grant_options() {
+  static std::map<ErrorCode, std::string> options{
+      {ErrorCode::kTopicAuthorizationFailed, "--operation OPERATION --topic TOPIC"},
+      {ErrorCode::kGroupAuthorizationFailed, "--operation OPERATION --group GROUP"},
+      {ErrorCode::kTransactionalIdAuthorizationFailed, "--operation OPERATION --transactional-id ID"},
+      {ErrorCode::kClusterAuthorizationFailed, "--operation OPERATION --cluster"}};
+  return options;
+}
+
+std::string operation_options(std::string_view operations) {
+  std::string options = "--operation ";
+  for (const char c : operations) options += c == ' ' ? " --operation " : std::string(1, c);
+  return options;
+}
+
+// Returns the options that name the command's resources of one type, or a placeholder if the command line has none.
+std::string resource_options(const std::string& type, const NeededOperations& needed, const Parsed& parsed) {
+  std::vector<std::string> names = parsed.all(type);
+  if (names.empty() && parsed.get("entity-type") == type + "s") names = parsed.all("entity-name");
+  if (names.empty() && needed.argument == type && !parsed.words().empty()) names = {parsed.words().front()};
+  std::string options;
+  for (const std::string& name : names) {
+    const std::string resource = type == "topic" ? name.substr(0, name.find(':')) : name;  // TOPIC:PARTITIONS
+    options += " --" + type + " " + shell_quote_for_display(resource);
+  }
+  return names.empty() ? " --" + type + " " + upper(type) : options;
+}
+
+}  // namespace
+
+void set_needed_permissions(const Command& command, const Parsed& parsed) {
+  const auto* found = std::ranges::find_if(kNeededOperations, [&](const NeededOperations& row) {
+    return row.command == command.name &&
+           (row.action.empty() || parsed.has(row.action) || std::ranges::count(parsed.words(), row.action) > 0);
+  });
+  const NeededOperations needed = found == std::end(kNeededOperations) ? NeededOperations{} : *found;
+  const auto options = [&](const char* operations, const char* type) {
+    return operation_options(operations) + resource_options(type, needed, parsed);
+  };
+  grant_options() = {{ErrorCode::kTopicAuthorizationFailed, options(needed.topic, "topic")},
+                     {ErrorCode::kGroupAuthorizationFailed, options(needed.group, "group")},
+                     {ErrorCode::kTransactionalIdAuthorizationFailed, options("Describe", "transactional-id")},
+                     {ErrorCode::kClusterAuthorizationFailed, operation_options(needed.cluster) + " --cluster"}};
+}
+
+std::string acl_hint(ErrorCode error, const std::string& acl_options) {
+  const auto recorded = grant_options().find(error);
+  if (recorded == grant_options().end()) return {};
+  return "this user lacks the permission; an administrator can grant it with `kz acls --add --allow-principal "
+         "User:NAME " +
+         (acl_options.empty() ? recorded->second : acl_options) + "`";
+}
+
+}  // namespace kz::cmd

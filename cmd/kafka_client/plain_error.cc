@@ -1,0 +1,74 @@
+#include "cmd/kafka_client/plain_error.h"
+
+#include <algorithm>
+#include <cctype>
+#include <cstdio>
+#include <utility>
+#include "cmd/cli/hint_target.h"
+
+namespace kz::cmd {
+namespace {
+
+bool is_exception(std::string_view word) {
+  return word.find('.') != std::string_view::npos && word.find(' ') == std::string_view::npos &&
+         (word.ends_with("Exception") || word.ends_with("Error"));
+}
+
+// Turns "java.nio.file.NoSuchFileException" into "no such file".
+std::string class_name_words(std::string_view exception) {
+  std::string_view name = exception.substr(exception.rfind('.') + 1);
+  for (const std::string_view end : {"Exception", "Error"}) {
+    if (name.ends_with(end) && name.size() > end.size()) name.remove_suffix(end.size());
+  }
+  std::string out;
+  if (name == "IO") return "I/O error";
+  for (const char c : name) {
+    const auto letter = static_cast<unsigned char>(c);
+    if (std::isupper(letter) != 0 && !out.empty()) out += ' ';
+    out += static_cast<char>(std::tolower(letter));
+  }
+  return out;
+}
+
+}  // namespace
+
+std::string plain_error(std::string_view exception, std::string_view message) {
+  if (message.empty()) message = std::exchange(exception, {});
+  for (;;) {
+    const size_t end = std::min(message.find(": "), message.size());
+    if (!is_exception(message.substr(0, end))) break;
+    exception = message.substr(0, end);
+    message.remove_prefix(std::min(end + 2, message.size()));
+  }
+  if (message.find(' ') != std::string_view::npos || exception.empty()) return std::string(message);
+  return class_name_words(exception) + (message.empty() ? "" : ": ") + std::string(message);
+}
+
+int report_plain_error(const Invocation& invocation, std::string_view exception, std::string_view message,
+                       std::string_view hint_text) {
+  // If the message is only a file name and the hint has that name, the hint alone is the better message.
+  const bool name_only = !message.empty() && message.find(' ') == std::string_view::npos;
+  const bool hint_only =
+      name_only && (hint_text.ends_with(message) || hint_text.contains(" " + std::string(message) + ": "));
+  const std::string text = hint_only ? std::string(hint_text) : plain_error(exception, message);
+  std::fprintf(stderr, "kz %s: %s\n", invocation.command->name, add_target(text, hint_target().options, false).c_str());
+  if (!hint_only && !hint_text.empty()) hint(hint_text);
+  return 1;
+}
+
+int report_plain_error(const Invocation& invocation, const ToolError& e) {
+  // The outer message only says which client could not be created.
+  const std::string cause = e.code == ToolErrc::kClientCreationFailed ? e.cause() : "";
+  return report_plain_error(invocation, e.exception, cause.empty() ? e.message : cause.substr(0, cause.find('\n')),
+                            e.hint);
+}
+
+int report(const Invocation& invocation, const ToolError& e) {
+  return invocation.by_own_name() ? report_plain_error(invocation, e) : report(e);
+}
+
+int report_trace(const Invocation& invocation, const ToolError& e) {
+  return invocation.by_own_name() ? report_plain_error(invocation, e) : report_trace(e);
+}
+
+}  // namespace kz::cmd
