@@ -188,29 +188,33 @@ export function PairsField<T extends Pair>({
   value: pairs,
   onChange,
   addLabel,
-}: Labeled<(T | Pair)[]> & { addLabel: string }) {
+  multiline,
+}: Labeled<(T | Pair)[]> & { addLabel: string; multiline?: boolean }) {
   const replace = (index: number, ...replacement: Pair[]) =>
     onChange(pairs.flatMap((pair, i) => (i === index ? replacement : [pair])));
+  function box(pair: T | Pair, index: number, part: keyof Pair, title: string) {
+    const common = {
+      "class": "input mono",
+      "required": part === "name",
+      "aria-label": title,
+      "placeholder": title,
+      "value": pair[part],
+      "onInput": (event: Event) => replace(index, { ...pair, [part]: (event.currentTarget as HTMLInputElement).value }),
+    };
+    // An <input> drops line breaks.
+    return multiline ? (
+      <textarea {...common} spellcheck={false} rows={Math.min(pair[part].split("\n").length, 5)} />
+    ) : (
+      <input {...common} />
+    );
+  }
   return (
     <fieldset class="field">
       <legend>{label}</legend>
       {pairs.map((pair, index) => (
         <div class="row">
-          <input
-            class="input mono"
-            required
-            aria-label={t("Name")}
-            placeholder={t("Name")}
-            value={pair.name}
-            onInput={(event) => replace(index, { ...pair, name: event.currentTarget.value })}
-          />
-          <input
-            class="input mono"
-            aria-label={t("Value")}
-            placeholder={t("Value")}
-            value={pair.value}
-            onInput={(event) => replace(index, { ...pair, value: event.currentTarget.value })}
-          />
+          {box(pair, index, "name", t("Name"))}
+          {box(pair, index, "value", t("Value"))}
           <IconButton icon="close" label={t("Remove")} onClick={() => replace(index)} />
         </div>
       ))}

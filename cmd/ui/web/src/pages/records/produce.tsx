@@ -177,7 +177,7 @@ export function Produce({ original, ...props }: { topic: string; original?: Kafk
         decoded={original?.decoded?.value}
         {...bind("value")}
       />
-      <PairsField label={t("Headers")} addLabel={t("Add header")} {...bind("headers")} />
+      <PairsField multiline label={t("Headers")} addLabel={t("Add header")} {...bind("headers")} />
     </ChangeDialog>
   );
 }
