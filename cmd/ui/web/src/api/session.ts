@@ -1,6 +1,7 @@
+import { tabVisible } from "../lib/browser";
 import { currentCluster } from "../lib/router";
 import { Store } from "../lib/store";
-import { post, sessionEnds } from "./client";
+import { get, post, sessionEnds } from "./client";
 import type { Schema } from "./types";
 
 type Session = Schema<"Session">;
@@ -14,6 +15,21 @@ sessionEnds.subscribe(() =>
 export const can = (permission: Session["permissions"][number]) =>
   session.value?.cluster_permissions[currentCluster()]?.includes(permission) ?? false;
 
+// All tabs share the cookie. A tab tells the others of a login or a logout, but a sign-on proxy does not.
+const otherTabs = new BroadcastChannel("kz.session");
+const reload = () =>
+  get("/api/session", {}).then(
+    (current) => session.set(current),
+    () => {},
+  );
+otherTabs.onmessage = reload;
+tabVisible.subscribe(() => tabVisible.value && reload());
+
+function announce(changed: Session) {
+  session.set(changed);
+  otherTabs.postMessage("changed");
+}
+
 export const logIn = async (user: string, password: string) =>
-  session.set(await post("/api/login", {}, { user, password }));
-export const logOut = async () => session.set(await post("/api/logout", {}, {}));
+  announce(await post("/api/login", {}, { user, password }));
+export const logOut = async () => announce(await post("/api/logout", {}, {}));

@@ -1,7 +1,7 @@
 import type { ComponentChildren } from "preact";
 import { useEffect } from "preact/hooks";
 import { t } from "../i18n";
-import { pageHref } from "../lib/router";
+import { currentCluster, pageHref } from "../lib/router";
 
 interface HeaderProps {
   title: string;
@@ -14,9 +14,10 @@ interface HeaderProps {
 }
 
 export function PageHeader({ title, description, parent, badges, children }: HeaderProps) {
+  const tabTitle = [title, currentCluster(), "kz"].filter(Boolean).join(" · ");
   useEffect(() => {
-    document.title = `${title} · kz`;
-  }, [title]);
+    document.title = tabTitle;
+  }, [tabTitle]);
   return (
     <header class="page-header">
       <div class="grow">

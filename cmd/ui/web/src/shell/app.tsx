@@ -34,7 +34,7 @@ export function App() {
   if (!current.authenticated) return <Login />;
   return (
     <>
-      <Console />
+      <Console key={current.user} />
       <DialogHost />
       <Toasts />
     </>
