@@ -60,6 +60,8 @@ interface Props<T> {
   /** Makes the rows expandable. */
   detail?: (row: T) => ComponentChildren;
   initiallyExpanded?: string;
+  /** For rows that are still arriving: a page after the last one stays wanted. */
+  paging?: Paging;
   /** Says that `rows` is one page of a list on the server. */
   remote?: { total: number; paging: Paging };
 }
@@ -88,7 +90,7 @@ export function Table<T>({
 }: Props<T>) {
   const columns = props.columns.filter((column) => column !== false).map(toColumn);
   const local = usePaging();
-  const { page: wantedPage, setPage, order, setOrder } = remote?.paging ?? local;
+  const { page: wantedPage, setPage, order, setOrder } = remote?.paging ?? props.paging ?? local;
   const [expanded, setExpanded] = useState(props.initiallyExpanded);
 
   const total = remote?.total ?? rows.length;
@@ -103,7 +105,7 @@ export function Table<T>({
   const keys = visible.map(rowKey);
   // The list may have become shorter.
   useEffect(() => {
-    if (page !== wantedPage) setPage(page);
+    if (page !== wantedPage && !props.paging) setPage(page);
   }, [page, wantedPage]);
 
   if (!total) return <>{empty}</>;

@@ -1,10 +1,8 @@
 import { PAGE_SIZE } from "../../api/list";
 import { useQuery } from "../../api/query";
 import { Button } from "../../components/button";
-import { Notice } from "../../components/display";
 import { Empty, Loaded } from "../../components/panel";
 import { t } from "../../i18n";
-import { formatCount } from "../../lib/format";
 import { setParameters } from "../../lib/router";
 import { columnParameters, scanParameters } from "./position";
 import { LeftOut, RecordTable, type ReaderProps } from "./table";
@@ -26,14 +24,7 @@ export function RecordPages(props: ReaderProps) {
     <Loaded query={query}>
       {({ records, previous, next, progress }) => (
         <>
-          <LeftOut reasons={progress.left_out} />
-          {progress.offsets_held > 0 && (
-            <Notice tone="warn">
-              {t("An open transaction hides the last {count} {count|offset|offsets}.", {
-                count: formatCount(progress.offsets_held),
-              })}
-            </Notice>
-          )}
+          <LeftOut reasons={progress.left_out} held={progress.offsets_held} />
           <RecordTable
             {...props}
             records={records}

@@ -7,12 +7,14 @@ export type Selection = Omit<GetParameters<"/topics/{topic}/records">, "cursor" 
 
 export const recordKey = ({ partition, offset }: { partition: number; offset: Integer }) => `${partition}-${offset}`;
 
-/** A link that shows a record in full, followed by the records after it. */
-export const recordHref = (topic: string, partition: number, offset: Integer) =>
+/** A link that shows a record in full, followed by the records after it. `seenAt` is where it is visible now. */
+export const recordHref = (topic: string, partition: number, offset: Integer, seenAt?: Position) =>
   pageHref(["topics", topic, "records"], {
     partition: String(partition),
     offset: String(offset),
     order: "oldest",
+    uncommitted: seenAt?.uncommitted ? "1" : "",
+    decode: seenAt?.decode === "protobuf" ? seenAt.decode : "",
     open: recordKey({ partition, offset }),
   });
 
@@ -27,6 +29,8 @@ export function readPosition(query: URLSearchParams) {
     time: digits("time"),
     order: choice("order", "newest", "oldest"),
     cursor: text("cursor"),
+    /** Of the matches of a search, from 1. */
+    page: Number(digits("page")) || 1,
     search: text("search"),
     field: choice("field", "q", "key", "value", "header", "where"),
     /** A second filter, for a search in values. */
@@ -64,10 +68,10 @@ export const filterParameters = (
   ...(search && field !== "where" && { match, ignore_case: match === "contains" }),
 });
 
-/** The same, with the order and the start. */
+/** The same, with the order and the start. A time means a whole second, which is included in either order. */
 export const scanParameters = (topic: string, position: Position): Selection => ({
   ...filterParameters(topic, position),
   order: position.order,
   from_offset: position.offset ? BigInt(position.offset) : undefined,
-  from_time: position.time ? Number(position.time) : undefined,
+  from_time: position.time ? Number(position.time) + (position.order === "newest" ? 999 : 0) : undefined,
 });

@@ -33,7 +33,7 @@ export function RecordsTab({ topic, partitions }: { topic: string; partitions: n
         />
       </PositionBar>
       <Reader
-        key={JSON.stringify({ ...position, cursor: "", repeats })}
+        key={JSON.stringify({ ...position, cursor: "", page: 1, repeats })}
         topic={topic}
         position={position}
         view={view || undefined}

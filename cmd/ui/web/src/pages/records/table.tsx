@@ -1,6 +1,7 @@
 import type { ComponentChildren } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { stringifyJson } from "../../api/client";
+import type { Paging } from "../../api/list";
 import { can } from "../../api/session";
 import type { Schema } from "../../api/types";
 import { Button } from "../../components/button";
@@ -11,7 +12,7 @@ import { Table } from "../../components/table";
 import { showToast } from "../../components/toast";
 import { t } from "../../i18n";
 import { copyText } from "../../lib/browser";
-import { formatTime, NONE } from "../../lib/format";
+import { formatCount, formatTime, NONE } from "../../lib/format";
 import type { View } from "../../lib/payload";
 import { columnNames, recordHref, recordKey, type Position } from "./position";
 import { Produce, RESENT_RECORDS_MAX, SendBack } from "./produce";
@@ -53,16 +54,20 @@ function HeaderValue({ data, fileName }: { data: Schema<"Bytes">; fileName: stri
   );
 }
 
-/** The offline partitions and the oversized records that a reader has skipped. */
-export const LeftOut = ({ reasons }: { reasons: string[] }) => (
+export const heldText = (count: number) =>
+  t("An open transaction hides the last {count} {count|offset|offsets}.", { count: formatCount(count) });
+
+/** What a reader has not seen: offline partitions, oversized records, and the offsets behind open transactions. */
+export const LeftOut = ({ reasons = [], held = 0 }: { reasons?: string[]; held?: number }) => (
   <>
     {reasons.map((reason) => (
       <Notice tone="warn">{t("Left out: {reason}", { reason })}</Notice>
     ))}
+    {held > 0 && <Notice tone="warn">{heldText(held)}</Notice>}
   </>
 );
 
-function RecordDetail({ record }: { record: KafkaRecord }) {
+function RecordDetail({ record, position }: { record: KafkaRecord; position: Position }) {
   const { decoded, ...stored } = record;
   const { topic, partition, offset, headers } = stored;
   const [key, value] = useMemo(() => [decode(record.key), decode(record.value)], [record]);
@@ -93,7 +98,7 @@ function RecordDetail({ record }: { record: KafkaRecord }) {
           <Button
             small
             icon="link"
-            onClick={() => copy(new URL(recordHref(topic, partition, offset), location.href).href)}
+            onClick={() => copy(new URL(recordHref(topic, partition, offset, position), location.href).href)}
           >
             {t("Copy link")}
           </Button>
@@ -113,7 +118,8 @@ export function RecordTable({
   position,
   view,
   empty,
-}: ReaderProps & { records: KafkaRecord[]; empty: ComponentChildren }) {
+  paging,
+}: ReaderProps & { records: KafkaRecord[]; empty: ComponentChildren; paging?: Paging }) {
   const term = position.match === "regex" || position.field === "where" ? "" : position.search;
   const fields = columnNames(position);
   const [selecting, setSelecting] = useState(false);
@@ -149,8 +155,9 @@ export function RecordTable({
         rows={records}
         rowKey={recordKey}
         empty={empty}
+        paging={paging}
         initiallyExpanded={position.open}
-        detail={(record) => <RecordDetail record={record} />}
+        detail={(record) => <RecordDetail record={record} position={position} />}
         columns={[
           { title: t("Time"), class: "narrow time", cell: (row) => formatTime(row.timestamp) },
           { title: t("Partition"), class: "narrow numeric", cell: (row) => row.partition },

@@ -1,5 +1,6 @@
 import { useState } from "preact/hooks";
 import { urlOf } from "../../api/client";
+import { useDebounced } from "../../api/query";
 import { useStream } from "../../api/stream";
 import type { Schema } from "../../api/types";
 import { Button } from "../../components/button";
@@ -17,12 +18,17 @@ interface Tail {
   received: number;
   /** After a pause or a lost connection, the tail continues here. */
   cursor?: string;
-  leftOut?: string[];
+  progress?: Schema<"Progress">;
 }
 
+/** The count, once it has been positive for a second. On a busy topic, most transactions and backlogs end sooner. */
+const useLasting = (count: number) => (useDebounced(count > 0, 1000) ? count : 0);
+
 export function RecordTail(props: ReaderProps) {
-  const [{ records, received, cursor, leftOut = [] }, setTail] = useState<Tail>({ records: [], received: 0 });
+  const [{ records, received, cursor, progress }, setTail] = useState<Tail>({ records: [], received: 0 });
   const [paused, setPaused] = useState(false);
+  const held = useLasting(progress?.offsets_held ?? 0);
+  const behind = useLasting(progress ? progress.offsets_total - progress.offsets_done : 0);
   const url = () =>
     urlOf("/topics/{topic}/tail", {
       ...filterParameters(props.topic, props.position),
@@ -37,21 +43,21 @@ export function RecordTail(props: ReaderProps) {
           records: all.slice(0, countFitting(all)),
           received: old.received + batch.records.length,
           cursor: batch.cursor,
-          leftOut: batch.progress.left_out,
+          progress: batch.progress,
         };
       }),
   });
   return (
     <>
       {failure && <FailureNotice failure={failure} />}
-      <LeftOut reasons={leftOut} />
+      <LeftOut reasons={progress?.left_out} held={held} />
       <div class="toolbar">
         {paused ? (
           <Status>{t("Paused")}</Status>
         ) : (
           !failure && (
-            <Status tone="good" live>
-              {t("Live")}
+            <Status tone={behind ? "warn" : "good"} live>
+              {behind ? t("At least {count} {count|offset|offsets} behind", { count: formatCount(behind) }) : t("Live")}
             </Status>
           )
         )}

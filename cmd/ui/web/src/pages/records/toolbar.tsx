@@ -5,13 +5,13 @@ import { Button } from "../../components/button";
 import { Checkbox, DIGITS, SearchBox, Segmented, Select, useForm } from "../../components/form";
 import { Icon } from "../../components/icon";
 import { t } from "../../i18n";
-import { formatTime } from "../../lib/format";
+import { formatSecond } from "../../lib/format";
 import { setParameters } from "../../lib/router";
 import { scanParameters, type Position } from "./position";
 
 /** A cursor is valid only for the selection that produced it. */
 const select = (changes: Partial<Record<keyof Position, string>>) =>
-  setParameters({ ...changes, cursor: "", open: "" });
+  setParameters({ ...changes, cursor: "", page: "", open: "" });
 
 const NO_SEARCH = { search: "", field: "", key: "", match: "" };
 
@@ -31,9 +31,10 @@ export function SearchBar({ topic, position, onRepeat }: { topic: string; positi
   }, [position.search, position.field, position.key, position.match]);
   function submit(event: Event) {
     event.preventDefault();
-    if (search === position.search && field === position.field && key === position.key && match === position.match)
-      return onRepeat();
-    select(search ? { search, field, key, match } : NO_SEARCH);
+    const same =
+      search === position.search && field === position.field && key === position.key && match === position.match;
+    if (!same || position.cursor) select(search ? { search, field, key, match } : NO_SEARCH);
+    if (same) onRepeat();
   }
   return (
     <form class="toolbar" role="search" onSubmit={submit}>
@@ -106,7 +107,7 @@ function Seek({ position }: { position: Position }) {
   const [form, bind] = useForm({
     from: position.offset ? "offset" : position.time ? "time" : "edge",
     offset: position.offset,
-    time: position.time && formatTime(Number(position.time)).slice(0, 19).replace(" ", "T"),
+    time: position.time && formatSecond(Number(position.time)).replace(" ", "T"),
   });
   function submit(event: Event) {
     event.preventDefault();
@@ -120,7 +121,7 @@ function Seek({ position }: { position: Position }) {
     bind("from").onChange(from);
     if (from === "edge") select({ offset: "", time: "" });
   }
-  const edge = position.order === "newest" ? t("From the end") : t("From the beginning");
+  const newest = position.order === "newest";
   return (
     <form class="row" onSubmit={submit}>
       <Select
@@ -128,9 +129,9 @@ function Seek({ position }: { position: Position }) {
         value={form.from}
         onChange={choose}
         options={[
-          ["edge", edge],
-          ["offset", t("From an offset")],
-          ["time", t("From a time")],
+          ["edge", newest ? t("From the end") : t("From the beginning")],
+          ["offset", newest ? t("Up to an offset") : t("From an offset")],
+          ["time", newest ? t("Up to a time") : t("From a time")],
         ]}
       />
       {form.from === "offset" && (
