@@ -239,6 +239,7 @@ class Console::Server {
         return api_failure(ApiErrc::kTooManyRequests, "Too many large changes are in progress",
                            "try again in a moment");
       call.body = Input::from_body(request.body);
+      if (changes_cluster(route.permission)) call.basis = call.body.text_map("basis");
     }
     KZ_RETURN_IF_ERROR(bind_segments(match, call));
     if (!make_room(*active)) {

@@ -9,7 +9,7 @@ info:
 
     `x-permission` is the permission that an operation needs: public, view, read, produce or admin.
 
-    Every change is a POST with `Content-Type: application/json`. With `?dry_run=true`, it is checked and previewed but not applied.
+    Every change is a POST with `Content-Type: application/json`. With `?dry_run=true`, it is checked and previewed but not applied. To apply exactly what was previewed, send the same body with the members of the preview's `apply` laid over it. That request fails with the code conflict if what the plan was based on has changed.
 
     A request that reaches a record of more than 16 MiB fails with the code conflict and names its offset. The limit is lower with a complex regular expression.
 
@@ -1598,6 +1598,10 @@ components:
         read_only: {type: boolean}
         dev: {type: boolean, description: Whether the console runs inside kz dev.}
         version: {type: string}
+    Basis:
+      type: object
+      description: The facts that a preview was based on, from its `apply`. The change fails with conflict if one no longer holds.
+      additionalProperties: {type: string}
     Change:
       type: object
       description: The result of a change, or with dry_run its preview.
@@ -1616,6 +1620,11 @@ components:
               subject: {type: string}
               before: {type: [string, 'null'], description: 'null: it does not exist.'}
               after: {type: [string, 'null'], description: 'null: it is removed.'}
+        apply:
+          type: object
+          description: The members that turn the previewed request into one for this very plan. null removes a member.
+          additionalProperties: true
+          properties: {basis: {$ref: '#/components/schemas/Basis'}}
         warnings: {type: array, items: {type: string}}
         command:
           type: [string, 'null']

@@ -119,10 +119,23 @@ ApiError Call::explain(ApiError error) const {
   return error;
 }
 
+ApiResult<void> Call::based_on(const std::string& subject, const std::string& now,
+                               const std::optional<std::string>& planned) {
+  json::value& recorded = change.apply["basis"];
+  (recorded.is_object() ? recorded.get_object() : recorded.emplace_object())[subject] = now;
+  const auto previewed = basis.find(valid_utf8(subject));
+  const bool known = previewed != basis.end();
+  if (basis.empty() || (known && (previewed->second == valid_utf8(now) || now == planned))) return {};
+  const std::string difference = known ? "was " + previewed->second + " and is now " + now : "was not part of it";
+  return api_failure(ApiErrc::kConflict, fmt::format("Changed since the preview: {} {}", subject, difference),
+                     "nothing was changed; preview it again");
+}
+
 json::value Call::change_result() const {
   return json::object{{"dry_run", dry_run},
                       {"summary", change.summary},
                       {"changes", change.changes},
+                      {"apply", change.apply},
                       {"warnings", json::value_from(change.warnings)},
                       {"command", change.command.empty() ? json::value() : json::value(change.command)}};
 }

@@ -69,6 +69,7 @@ struct Change {
   json::array changes;
   std::vector<std::string> warnings;
   std::string command;
+  json::object apply;  // absolute values, which the client lays over the previewed request to carry out this very plan
 };
 
 // The filter, offset and limit parameters of a list.
@@ -123,6 +124,10 @@ class Call {
   // Adds the missing ACL to the error of a denied request.
   ApiError explain(ApiError error) const;
 
+  // States a fact that the change is based on. Call it before changing anything. If the request comes from a preview,
+  // it fails with kConflict unless the value is the previewed one, or `planned` because the change was already made.
+  ApiResult<void> based_on(const std::string& subject, const std::string& now,
+                           const std::optional<std::string>& planned = {});
   // The response to a change or its preview.
   json::value change_result() const;
   AuditEntry audit_entry() const;
@@ -147,7 +152,8 @@ class Call {
   Grants grants;          // with read_only applied
   std::string scope;  // the name of the cluster that the request is about, which may not exist; empty if there is none
   bool dry_run = false;
-  net::HttpHeaders headers;  // of the response
+  std::map<std::string, std::string> basis;  // what the preview passed to based_on(); empty without a preview
+  net::HttpHeaders headers;                  // of the response
   Change change;
 
  private:

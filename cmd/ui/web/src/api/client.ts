@@ -83,13 +83,16 @@ export const post = <R extends PostRoute>(route: R, parameters: PostParameters<R
     body: stringifyJson(body),
   });
 
-/** A change that can be previewed and then applied. */
-export type ChangeRequest = (dryRun: boolean) => Promise<Schema<"Change">>;
+/** Previews a change. Given that preview, it applies the previewed plan. */
+export type ChangeRequest = (preview?: Schema<"Change">) => Promise<Schema<"Change">>;
 
 export function change<R extends Exclude<PostRoute, "/api/login" | "/api/logout">>(
   route: R,
   parameters: PostParameters<R>,
   body: PostBody<R>,
 ): ChangeRequest {
-  return (dryRun) => post(route, { ...parameters, dry_run: dryRun }, body) as Promise<Schema<"Change">>;
+  return (preview) =>
+    post(route, { ...parameters, dry_run: !preview }, Object.assign({}, body, preview?.apply)) as Promise<
+      Schema<"Change">
+    >;
 }

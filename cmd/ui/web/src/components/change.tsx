@@ -54,16 +54,13 @@ function Items({ change: { summary, changes } }: { change: Change }) {
 }
 
 function Preview({ change }: { change: Change }) {
-  const { plan, warnings, command } = change;
+  const { plan, command } = change;
   return (
     <>
       <div class="stack tight">
         <h3>{t("Preview")}</h3>
         {plan ? <PlanPreview plan={plan} /> : <Items change={change} />}
       </div>
-      {warnings.map((warning) => (
-        <Notice tone="warn">{warning}</Notice>
-      ))}
       {command && (
         <div class="stack tight">
           <h3>{t("Equivalent command")}</h3>
@@ -80,7 +77,7 @@ function ignoreDoubleClick(event: MouseEvent) {
 }
 
 export function ChangeDialog({ title, request, destructive, onApplied, children }: Props) {
-  // Apply sends the very request that was previewed.
+  // Apply sends the very request that was previewed, with the plan that the preview returned.
   const [previewed, setPreviewed] = useState<{ send: ChangeRequest; change: Change }>();
   const [failure, setFailure] = useState<Failure>();
   const [busy, setBusy] = useState(false);
@@ -88,16 +85,18 @@ export function ChangeDialog({ title, request, destructive, onApplied, children 
 
   async function preview() {
     const send = await request();
-    setPreviewed({ send, change: await send(true) });
+    setPreviewed({ send, change: await send() });
     // Pressing Enter twice must not apply a change that the user has not seen.
     body.current?.focus();
   }
 
   // The user may close the dialog and move on before the response arrives.
-  async function apply(send: ChangeRequest) {
-    const result = await send(false)
-      .catch((error: Error) => {
+  async function apply({ send, change }: NonNullable<typeof previewed>) {
+    const result = await send(change)
+      .catch(async (error: Error) => {
         if (!body.current) showToast(t("Failed: {change}. {reason}", { change: title, reason: error.message }), "bad");
+        // The plan is outdated, so the message comes with a new one, or else with the form.
+        else if (toFailure(error).code === "conflict") await preview().catch(back);
         throw error;
       })
       .finally(reloadAll);
@@ -112,7 +111,7 @@ export function ChangeDialog({ title, request, destructive, onApplied, children 
     event?.preventDefault();
     setBusy(true);
     setFailure(undefined);
-    await (previewed ? apply(previewed.send) : preview()).catch((error) => setFailure(toFailure(error)));
+    await (previewed ? apply(previewed) : preview()).catch((error) => setFailure(toFailure(error)));
     setBusy(false);
   }
 
@@ -125,6 +124,7 @@ export function ChangeDialog({ title, request, destructive, onApplied, children 
     if (!children) submit();
   }, []);
 
+  const warnings = previewed?.change.warnings ?? [];
   return (
     <Dialog label={title}>
       <form onSubmit={submit}>
@@ -133,8 +133,13 @@ export function ChangeDialog({ title, request, destructive, onApplied, children 
           <IconButton icon="close" label={t("Close")} onClick={closeDialog} />
         </header>
         <div class="body stack" ref={body} tabIndex={-1}>
-          {failure && <FailureNotice failure={failure} />}
           {previewed ? <Preview change={previewed.change} /> : (children ?? (!failure && <Skeleton />))}
+        </div>
+        <div class="notices stack tight">
+          {failure && <FailureNotice failure={failure} />}
+          {warnings.map((warning) => (
+            <Notice tone="warn">{warning}</Notice>
+          ))}
         </div>
         <footer onClick={ignoreDoubleClick}>
           {previewed && children ? (
@@ -146,7 +151,7 @@ export function ChangeDialog({ title, request, destructive, onApplied, children 
               {t("Cancel")}
             </Button>
           )}
-          <Button submit busy={busy} kind={previewed && destructive ? "destructive" : "primary"}>
+          <Button submit busy={busy} kind={previewed && (destructive || warnings.length) ? "destructive" : "primary"}>
             {previewed ? t("Apply") : t("Preview")}
           </Button>
         </footer>
