@@ -1,5 +1,5 @@
 # One library per layer, lowest first. tests/style/test_layering.py checks the same order on the #include lines.
-kz_library(kz_base FOLDERS base text)
+kz_library(kz_base FOLDERS base text findings)
 kz_library(kz_bytes FOLDERS bytes LINKS kz_base PkgConfig::libdeflate)
 kz_library(kz_jmx FOLDERS jmx LINKS kz_base)
 target_link_libraries(kz_jmx PRIVATE PkgConfig::re2 PkgConfig::yaml)

@@ -6,17 +6,11 @@
 #include <utility>
 #include <vector>
 
+#include "core/findings/finding.h"
+
 namespace kz::cmd {
 
-enum class Level : uint8_t {
-  kProblem,  // something is failing or will fail
-  kWarning,  // it works now but is at risk
-  kNote,
-};
-
-inline const char* level_name(Level level) {
-  return level == Level::kProblem ? "problem" : level == Level::kWarning ? "warning" : "note";
-}
+using kz::Level, kz::level_name;
 
 struct Finding {
   Level level = Level::kProblem;

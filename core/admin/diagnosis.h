@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/admin/health.h"
+#include "core/findings/finding.h"
 
 namespace kz::admin {
 
@@ -23,9 +24,10 @@ inline constexpr std::string_view kRestoreQuorumAdvice =
     "a majority of the ensemble must be running and able to reach each other; `kz doctor zoo.cfg` on a ZooKeeper host "
     "tests that";
 
-struct Diagnosis {
-  std::string message;  // such as "2 partitions are under-replicated: orders-0, orders-1"
-  std::string advice;   // may be empty
+// A finding with its English texts.
+struct Diagnosis : Finding {
+  Diagnosis(const Finding& finding) : Finding(finding), message(finding.message()), advice(finding.remedy()) {}
+  std::string message, advice;
 };
 
 // Returns the current failures. Causes, such as a broker that is down, come before their consequences.
@@ -54,6 +56,7 @@ std::map<BrokerId, BrokerLoad> broker_loads(const ClusterStatus& status);
 
 // {"cluster_id", "healthy", "topics", "partitions", "brokers", "zookeeper", "log_dirs", "offline_replicas", "groups",
 // "problems", "warnings", "reassigning_partitions"}
+boost::json::object status_json(const ClusterStatus& status, const CompleteCommand& complete = {});
 void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const ClusterStatus& status);
 
 }  // namespace kz::admin

@@ -4,10 +4,20 @@
 #include <boost/json.hpp>
 #include <utility>
 
+#include "core/findings/wording.h"
 #include "core/kafka/message/describe_log_dirs.h"
 
 namespace kz::admin {
 namespace {
+
+// An older broker sends only the English texts, and a newer one may send a code that has no wording here.
+Finding stall_finding(const kafka::DescribeLogDirsResponse::KzStalledWork& s) {
+  const Level level = s.work == "disk" || s.work == "topic-id" ? Level::kProblem : Level::kWarning;
+  boost::json::error_code error;
+  const boost::json::value arguments = boost::json::parse(s.arguments, error);
+  if (find_wording(s.code) != nullptr && arguments.is_object()) return {level, s.code, "", arguments.get_object()};
+  return error_finding(level, "work_stalled", "", {.message = s.problem, .remedy = s.advice});
+}
 
 AdminResult<std::vector<LogDirDescription>> read_log_dirs(kafka::DescribeLogDirsResponse response) {
   if (response.results.empty()) {
@@ -20,7 +30,7 @@ AdminResult<std::vector<LogDirDescription>> read_log_dirs(kafka::DescribeLogDirs
   for (auto& result : response.results) {
     LogDirDescription dir{std::move(result.log_dir), result.error_code, {}, result.total_bytes, result.usable_bytes};
     for (const auto& s : result.stalled)
-      dir.stalled.push_back({s.work == "disk" || s.work == "topic-id", s.problem, s.advice, s.work == "replay"});
+      dir.stalled.push_back({stall_finding(s), s.problem, s.advice, s.work == "replay"});
     dir.topics.reserve(result.topics.size());
     for (auto& source : result.topics) {
       const auto partitions = std::move(source.partitions);  // freed per topic, to limit peak memory

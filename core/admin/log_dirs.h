@@ -9,6 +9,7 @@
 
 #include "core/admin/client.h"
 #include "core/base/topic_partition.h"
+#include "core/findings/finding.h"
 
 namespace kz::admin {
 
@@ -27,7 +28,7 @@ struct TopicLogs {
 
 // Background work in a log directory that makes no progress. Only kz's brokers report it.
 struct StallReport {
-  bool is_problem = false;  // a disk or a replica is unusable; otherwise clients are still served
+  Finding finding;  // a problem if a disk or a replica is unusable; otherwise clients are still served
   std::string problem;
   std::string advice;
   bool is_set_aside = false;  // the directory has records that wait for `kz set-aside`

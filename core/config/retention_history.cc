@@ -12,7 +12,6 @@
 #include <ranges>
 #include <utility>
 
-#include "core/text/escape.h"
 #include "core/text/join.h"
 #include "core/text/number.h"
 #include "core/text/text.h"
@@ -152,7 +151,7 @@ LogConfig RetentionHistory::limit(const std::string& topic, LogConfig config, co
   return deleting_no_more(std::move(config), config_of(layers, 0, file));
 }
 
-std::optional<std::string> RetentionHistory::remedy(const std::string& topic, const KafkaConfig& file) const {
+std::optional<CommandWords> RetentionHistory::remedy(const std::string& topic, const KafkaConfig& file) const {
   const Layers layers = layers_in_doubt(topic);
   if (layers.empty()) return std::nullopt;
   const LogConfig current = config_of(layers, layers.size(), file);
@@ -177,14 +176,12 @@ std::optional<std::string> RetentionHistory::remedy(const std::string& topic, co
       append_separated(deleted, ",", key.in(name));
   }
 
-  std::string command = "kz configs --alter ";
-  if (name == kDefaultBrokerEntity)
-    command += "--broker-defaults";
-  else
-    command += (name.starts_with(kTopicEntityPrefix) ? "--topic " : "--broker ") + name.substr(name.find('/') + 1);
-  if (!added.empty()) command += " --add-config " + shell_quote_for_display(added);
-  if (!deleted.empty()) command += " --delete-config " + deleted;
-  return command;
+  CommandWords options{"--broker-defaults"};
+  if (name != kDefaultBrokerEntity)
+    options = {name.starts_with(kTopicEntityPrefix) ? "--topic" : "--broker", name.substr(name.find('/') + 1)};
+  if (!added.empty()) options.insert(options.end(), {"--add-config", added});
+  if (!deleted.empty()) options.insert(options.end(), {"--delete-config", deleted});
+  return options;
 }
 
 std::string RetentionHistory::text() const {

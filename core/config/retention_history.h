@@ -16,6 +16,7 @@
 
 #include "core/base/result.h"
 #include "core/config/kafka_config.h"
+#include "core/findings/finding.h"
 
 namespace kz::config {
 
@@ -40,8 +41,9 @@ class RetentionHistory {
   // Returns `config`, the topic's effective configuration, without the deletions that are in doubt. `file` is the
   // broker's static configuration.
   LogConfig limit(const std::string& topic, LogConfig config, const KafkaConfig& file) const;
-  // If limit() holds a deletion back, returns the command that gives ZooKeeper the earlier values of one entity again.
-  std::optional<std::string> remedy(const std::string& topic, const KafkaConfig& file) const;
+  // If limit() holds a deletion back, returns the options of `kz configs --alter` that give ZooKeeper the earlier
+  // values of one entity again.
+  std::optional<CommandWords> remedy(const std::string& topic, const KafkaConfig& file) const;
 
   uint64_t generation() const { return generation_; }  // grows with each change of text()
   std::string text() const;

@@ -14,6 +14,7 @@
 #include "core/base/time.h"
 #include "core/base/topic_partition.h"
 #include "core/bytes/slab.h"
+#include "core/findings/finding.h"
 #include "core/kafka/error.h"
 #include "core/kafka/log_completeness.h"
 #include "core/kafka/record/append_failure.h"
@@ -317,8 +318,7 @@ struct StalledWork {
   enum class Kind : uint8_t { kDisk, kRetention, kCompaction, kReplay, kRepair };
   Kind kind = Kind::kDisk;
   TopicPartition tp;  // empty for kDisk
-  std::string problem;
-  std::string advice;
+  Finding finding;
 };
 // The name in metrics and responses.
 constexpr const char* stalled_work_name(StalledWork::Kind kind) {

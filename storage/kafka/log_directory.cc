@@ -424,7 +424,7 @@ void LogDirectory::watch_disk() {
   const std::optional<StalledWork> stalled = stalled_disk();
   if (std::exchange(stall_logged_, stalled.has_value()) == stalled.has_value()) return;
   if (stalled)
-    log_.error("Stalled background work: {}; {}", stalled->problem, stalled->advice);
+    log_.error("Stalled background work: {}; {}", stalled->finding.message(), stalled->finding.remedy());
   else
     log_.info("Log directory {} is no longer stalled", path_);
 }
@@ -437,7 +437,7 @@ void LogDirectory::set_stalled_logs(std::vector<StalledWork> stalled) {
   lock.unlock();
   for (const StalledWork& work : stalled) {
     if (!std::ranges::binary_search(before, key(work), {}, key))
-      log_.warn("Stalled background work: {}; {}", work.problem, work.advice);
+      log_.warn("Stalled background work: {}; {}", work.finding.message(), work.finding.remedy());
   }
   for (const StalledWork& work : before) {
     if (!std::ranges::binary_search(stalled, key(work), {}, key))

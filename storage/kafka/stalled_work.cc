@@ -1,12 +1,9 @@
 #include "storage/kafka/stalled_work.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
 #include "core/base/saturating_add.h"
 #include "core/kafka/internal_topics.h"
-#include "core/text/escape.h"
 #include "storage/kafka/names.h"
 
 namespace kz::storage {
@@ -14,7 +11,12 @@ namespace {
 
 // Clocks of producers may be this far ahead without a report. It is the default limit of Kafka 4.0 (KIP-1030).
 constexpr int64_t kClockSkewMaxMs = 3'600'000;
-constexpr const char* kRejectFutureTimestamps = "message.timestamp.after.max.ms rejects such records";
+
+StalledWork partition_stall(StalledWork::Kind kind, const TopicPartition& tp, std::string code,
+                            boost::json::object arguments) {
+  arguments["partition"] = partition_directory(tp);
+  return {kind, tp, {Level::kWarning, std::move(code), "", std::move(arguments)}};
+}
 
 }  // namespace
 
@@ -30,36 +32,29 @@ void find_timestamp_stalls(const Log& log, int64_t now_ms, std::vector<StalledWo
       return segment->max_timestamp().timestamp > limit;
     };
   };
-  const auto report = [&](StalledWork::Kind kind, const Segment& segment, const std::string& remedy) {
-    const TopicPartition& tp = log.topic_partition();
-    out.push_back(
-        {kind, tp,
-         fmt::format("{} of {} is stalled: the segment at offset {} has a record with the future timestamp {}",
-                     stalled_work_name(kind), partition_directory(tp), segment.base(),
-                     segment.max_timestamp().timestamp),
-         fmt::format("{}; {}", remedy, kRejectFutureTimestamps)});
+  const auto report = [&](StalledWork::Kind kind, const char* code, const Segment& segment, boost::json::object more) {
+    more["offset"] = segment.base();
+    more["timestamp"] = segment.max_timestamp().timestamp;
+    out.push_back(partition_stall(kind, log.topic_partition(), code, std::move(more)));
   };
   const auto active = segments.end() - 1;
 
   // Retention deletes from the start, and stops at the first segment that has not expired.
   const auto oldest = std::find_if(segments.begin(), active, [](const auto& segment) { return segment->size() > 0; });
   if (config.del && config.retention_ms >= 0 && ahead_by(0)(*oldest)) {
-    report(StalledWork::Kind::kRetention, **oldest,
-           oldest == active
-               ? "lower the topic's segment.bytes until the segment rolls, then remove it with `kz delete-records`"
-               : fmt::format("remove the records before offset {} with `kz delete-records`, or set retention.bytes",
-                             oldest[1]->base()));
+    const boost::json::value next = oldest == active ? boost::json::value() : boost::json::value(oldest[1]->base());
+    report(StalledWork::Kind::kRetention, "retention_stalled", **oldest, {{"next_offset", next}});
   }
 
   // With a minimum lag, compaction stops at the first segment that is too young.
   if (!config.compact) return;
   if (const auto young = std::find_if(segments.begin(), active, ahead_by(0));
       young != active && config.min_compaction_lag_ms > 0) {
-    report(StalledWork::Kind::kCompaction, **young, "set the topic's min.compaction.lag.ms to 0");
+    report(StalledWork::Kind::kCompaction, "compaction_stalled", **young, {{"active", false}});
   } else if (ahead_by(config.roll_ms())(*active)) {
     // Such a record starts a segment, whose age is measured from it. The active segment is never compacted. roll_ms()
     // is the age at which it rolls.
-    report(StalledWork::Kind::kCompaction, **active, "lower the topic's segment.bytes until the segment rolls");
+    report(StalledWork::Kind::kCompaction, "compaction_stalled", **active, {{"active", true}});
   }
 }
 
@@ -68,46 +63,31 @@ void find_lost_records(const Log& log, std::vector<StalledWork>& out) {
   for (const std::string& path : log.committed_set_aside()) out.push_back(replay_stall(tp, path));
   const std::vector<LogGap> gaps = log.gaps();
   if (const auto proven = std::ranges::find_if(gaps, &LogGap::proven); proven != gaps.end()) {
-    out.push_back({StalledWork::Kind::kRepair, tp,
-                   fmt::format("{} has a gap from offset {} to {}, where reads fail because a segment is missing",
-                               partition_directory(tp), proven->first, proven->end - 1),
-                   fmt::format("restart this broker while a replica that has these records can lead; if none has them, "
-                               "accept the loss: stop this broker, run `rm {}`, and start it",
-                               shell_quote_for_display(log.dir() + "/" + kManifestName))});
+    out.push_back(partition_stall(
+        StalledWork::Kind::kRepair, tp, "segment_missing",
+        {{"first", proven->first}, {"last", proven->end - 1}, {"manifest", log.dir() + "/" + kManifestName}}));
   } else if (!gaps.empty()) {
-    out.push_back({StalledWork::Kind::kRepair, tp,
-                   fmt::format("{} has a gap from offset {} to {}, which consumers skip while this replica leads",
-                               partition_directory(tp), gaps[0].first, gaps[0].end - 1),
-                   fmt::format("restart this broker while a replica that has these records can lead; if none has them, "
-                               "remove the records before offset {} with `kz delete-records`, or wait for retention",
-                               gaps[0].end)});
+    out.push_back(partition_stall(StalledWork::Kind::kRepair, tp, "log_gap",
+                                  {{"first", gaps[0].first}, {"last", gaps[0].end - 1}, {"next_offset", gaps[0].end}}));
   }
   if (const std::vector<UnreadableSegment> unreadable = log.segments().unreadable(); !unreadable.empty())
-    out.push_back({StalledWork::Kind::kRepair, tp, unreadable[0].failure.what(), unreadable[0].failure.remedy});
+    out.push_back({StalledWork::Kind::kRepair, tp,
+                   error_finding(Level::kWarning, "segment_unreadable", "", unreadable[0].failure)});
 }
 
 StalledWork replay_stall(const TopicPartition& tp, const std::string& path) {
-  const char* replay = kafka::is_internal_topic(tp.topic) ? "" : "`--replay` to produce them again or ";
-  return {StalledWork::Kind::kReplay, tp,
-          fmt::format("{} lacks records that may have been acknowledged; they are saved in {}", partition_directory(tp),
-                      path),
-          fmt::format("on that broker's host, list them with `kz set-aside {} --missing`, then use {}"
-                      "`--dismiss` to accept the loss",
-                      shell_quote_for_display(path), replay)};
+  return partition_stall(StalledWork::Kind::kReplay, tp, "records_set_aside",
+                         {{"path", path}, {"internal", kafka::is_internal_topic(tp.topic)}});
 }
 
 StalledWork uncleanable_stall(const TopicPartition& tp, const std::string& error) {
-  return {StalledWork::Kind::kCompaction, tp,
-          fmt::format("compaction of {} is stalled: {}", partition_directory(tp), error),
-          "look for the cause in the broker's log; the cleaner tries again after a restart"};
+  return partition_stall(StalledWork::Kind::kCompaction, tp, "compaction_failed", {{"error", error}});
 }
 
 StalledWork disk_stall(const std::string& directory, Duration waited) {
   return {StalledWork::Kind::kDisk,
           {},
-          fmt::format("log directory {} is stalled: a file operation has been running for {} s", directory,
-                      waited / ms(1000)),
-          "check the disk and the kernel log (dmesg); the partitions in this directory wait until the disk responds"};
+          {Level::kProblem, "disk_stalled", "", {{"path", directory}, {"seconds", waited / ms(1000)}}}};
 }
 
 }  // namespace kz::storage

@@ -8,8 +8,11 @@
 #include "cmd/deploy/model/agent.h"
 #include "cmd/deploy/model/facts.h"
 
-namespace kz::cmd {
+namespace kz {
 BOOST_DESCRIBE_ENUM(Level, kProblem, kWarning, kNote)
+}  // namespace kz
+
+namespace kz::cmd {
 BOOST_DESCRIBE_STRUCT(Finding, (), (level, where, what, remedy))
 }  // namespace kz::cmd
 

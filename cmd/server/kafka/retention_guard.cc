@@ -1,5 +1,7 @@
 #include "cmd/server/kafka/retention_guard.h"
 
+#include <boost/json/value_from.hpp>
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -13,14 +15,13 @@ namespace {
 
 constexpr const char* kRetentionHistoryFile = "/.kz_retention";
 
-StalledWork outdated_retention_stall(const TopicPartition& tp, const std::string& command) {
-  return {StalledWork::Kind::kRetention, tp,
-          fmt::format("ZooKeeper has returned to older retention settings of the topic {}, as after a restore; the "
-                      "broker keeps the records that only those would delete",
-                      tp.topic),
-          fmt::format("put the later settings back with `{}`; you can lower them afterward. If the backup lacks the "
-                      "topic, first create it again with its old assignment",
-                      command)};
+StalledWork outdated_retention_stall(const TopicPartition& tp, const CommandWords& options) {
+  return {StalledWork::Kind::kRetention,
+          tp,
+          {Level::kWarning,
+           "retention_outdated",
+           "",
+           {{"topic", tp.topic}, {"options", boost::json::value_from(options)}}}};
 }
 
 }  // namespace
@@ -77,7 +78,7 @@ void RetentionGuard::protect_logs() {
   logs_.save_retention_history = [this](const std::string& directory) { save(directory); };
   logs_.outdated_retention = [this](const TopicPartition& tp) {
     return history_.with([&](const RetentionHistory& history) { return history.remedy(tp.topic, file_); })
-        .transform([&](const std::string& command) { return outdated_retention_stall(tp, command); });
+        .transform([&](const CommandWords& options) { return outdated_retention_stall(tp, options); });
   };
   if (!logs_.config_of) return;  // a dry run has no broker
   logs_.config_of = [this, effective = std::move(logs_.config_of)](const std::string& topic) {

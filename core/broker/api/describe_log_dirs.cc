@@ -3,10 +3,8 @@
 #include "core/kafka/message/describe_log_dirs.h"
 #include "core/broker/controller/controller.h"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
 #include <algorithm>
+#include <boost/json.hpp>
 #include <map>
 #include <ranges>
 #include <set>
@@ -23,28 +21,27 @@ namespace {
 
 constexpr size_t kDescribedMax = 5;
 
+DescribeLogDirsResponse::KzStalledWork stall_entry(const char* work, std::string code, boost::json::object arguments) {
+  const Finding finding{.code = std::move(code), .arguments = std::move(arguments)};
+  return {work, finding.message(), finding.remedy(), finding.code, boost::json::serialize(finding.arguments)};
+}
+
 // One bad producer can stall thousands of partitions, so only the first ones of each kind are described.
 std::vector<DescribeLogDirsResponse::KzStalledWork> describe_stalled_work(const LogStore::DirInfo& dir) {
   std::vector<DescribeLogDirsResponse::KzStalledWork> out;
   std::map<StalledWork::Kind, size_t> counts;
   for (const StalledWork& work : dir.stalled) {
-    if (++counts[work.kind] <= kDescribedMax) out.push_back({stalled_work_name(work.kind), work.problem, work.advice});
+    if (++counts[work.kind] <= kDescribedMax)
+      out.push_back(stall_entry(stalled_work_name(work.kind), work.finding.code, work.finding.arguments));
   }
 
   for (const auto& [kind, count] : counts) {
     if (count <= kDescribedMax) continue;
     const char* name = stalled_work_name(kind);
-    const size_t more = count - kDescribedMax;
-    if (kind == StalledWork::Kind::kReplay) {
-      out.push_back({name, fmt::format("{} more directories in {} hold set-aside records", more, dir.path),
-                     "`kz doctor server.properties` lists them on that broker's host"});
-    } else if (kind == StalledWork::Kind::kRepair) {
-      out.push_back({name, fmt::format("{} more logs in {} have a gap or an unreadable segment", more, dir.path),
-                     "search the broker's log for \"has a gap\", and for errors"});
-    } else {
-      out.push_back({name, fmt::format("{} more {} tasks in {} are stalled", more, name, dir.path),
-                     "search the broker's log for \"Stalled background work\""});
-    }
+    const char* code = kind == StalledWork::Kind::kReplay   ? "more_records_set_aside"
+                       : kind == StalledWork::Kind::kRepair ? "more_log_gaps"
+                                                            : "more_work_stalled";
+    out.push_back(stall_entry(name, code, {{"count", count - kDescribedMax}, {"work", name}, {"path", dir.path}}));
   }
   return out;
 }
@@ -62,21 +59,14 @@ void describe_topic_id_mismatches(const ReplicaManager& replicas, const std::str
     if (!partition || std::ranges::count(partition->replicas, replicas.self()) == 0) continue;
     if (++count > kDescribedMax) continue;
 
-    const std::string id = topic->id.to_string();
-    out.push_back(
-        {"topic-id",
-         fmt::format("the log in {} has topic id {}, but the topic's id is {}", dir + "/" + tp.text(),
-                     log->topic_id().to_string(), id),
-         fmt::format(
-             "stop the broker. If a replica without this problem leads, or the topic was deleted and created again, "
-             "move that directory out of log.dirs. Otherwise ZooKeeper has lost the topic's id: keep the records by "
-             "setting topic_id to {} in the directory's partition.metadata. Then start the broker",
-             id)});
+    out.push_back(stall_entry("topic-id", "topic_id_mismatch",
+                              {{"path", dir + "/" + tp.text()},
+                               {"log_topic_id", log->topic_id().to_string()},
+                               {"topic_id", topic->id.to_string()}}));
   }
 
   if (count <= kDescribedMax) return;
-  out.push_back({"topic-id", fmt::format("{} more logs in {} have another topic id", count - kDescribedMax, dir),
-                 "search the broker's log for \"has topic id\""});
+  out.push_back(stall_entry("topic-id", "more_topic_id_mismatches", {{"count", count - kDescribedMax}, {"path", dir}}));
 }
 
 // Adds the logs in `dir` whose replicas were removed while this broker was away. Nothing proves that the other replicas
@@ -84,26 +74,21 @@ void describe_topic_id_mismatches(const ReplicaManager& replicas, const std::str
 void describe_unassigned_logs(const ReplicaManager& replicas, const std::string& dir,
                               std::vector<DescribeLogDirsResponse::KzStalledWork>& out) {
   const MetadataImagePtr image = replicas.image();
-  std::vector<std::string> names;
+  boost::json::array names;
   for (const auto& log : replicas.store().all()) {
     const TopicPartition& tp = log->topic_partition();
     const PartitionInfo* partition = image->partition(tp.topic, tp.partition);
     if (!partition || std::ranges::count(partition->replicas, replicas.self()) > 0) continue;
     // A replica that is still hosted is being removed right now.
-    if (!replicas.find(tp.topic, tp.partition) && replicas.store().directory_of(tp) == dir) names.push_back(tp.text());
+    if (!replicas.find(tp.topic, tp.partition) && replicas.store().directory_of(tp) == dir)
+      names.emplace_back(tp.text());
   }
   if (names.empty()) return;
 
-  if (names.size() > kDescribedMax) {
-    names.resize(kDescribedMax);
-    names.emplace_back("...");
-  }
-  out.push_back({"unassigned",
-                 fmt::format("{} has logs of partitions that are no longer assigned to this broker: {}", dir,
-                             fmt::join(names, ", ")),
-                 "they are not served, and may have records that the other replicas lack. If such a partition has no "
-                 "replica left, reassign it to this broker and run an unclean election. To free the space, stop the "
-                 "broker, move those directories out of log.dirs, and start it again"});
+  const bool truncated = names.size() > kDescribedMax;
+  if (truncated) names.resize(kDescribedMax);
+  out.push_back(
+      stall_entry("unassigned", "logs_unassigned", {{"path", dir}, {"partitions", names}, {"truncated", truncated}}));
 }
 
 // Topics vanish from the metadata when their deletion starts, so only the controller knows of one that cannot finish.
@@ -111,15 +96,11 @@ void describe_blocked_deletions(const Controller& controller,
                                 std::vector<DescribeLogDirsResponse::KzStalledWork>& out) {
   const BlockedDeletions blocked = controller.blocked_deletions();
   for (const auto& [topic, brokers] : blocked | std::views::take(kDescribedMax)) {
-    out.push_back({"deletion",
-                   fmt::format("the deletion of topic {} waits for broker{} {}", topic, brokers.size() == 1 ? "" : "s",
-                               fmt::join(brokers, ", ")),
-                   "each broker with a replica must be running, with its log directories online; an empty broker with "
-                   "the same id can replace a lost one"});
+    out.push_back(
+        stall_entry("deletion", "deletion_blocked", {{"topic", topic}, {"brokers", boost::json::value_from(brokers)}}));
   }
   if (blocked.size() <= kDescribedMax) return;
-  out.push_back({"deletion", fmt::format("{} more deletions are waiting", blocked.size() - kDescribedMax),
-                 "the znode /admin/delete_topics lists their topics"});
+  out.push_back(stall_entry("deletion", "more_deletions_blocked", {{"count", blocked.size() - kDescribedMax}}));
 }
 
 }  // namespace

@@ -59,11 +59,18 @@ struct DescribeLogDirsResponse {
     std::string work{};  // "disk", "retention" or "compaction"
     std::string problem{};
     std::string advice{};
+    // The Finding behind the two texts, which serve clients that do not know its code. The arguments are a JSON object.
+    std::string code{};
+    std::string arguments{};
 
     static constexpr void fields(auto&& visit, auto& m) {
       visit(m.work, "KzWork");
       visit(m.problem, "KzProblem");
       visit(m.advice, "KzAdvice");
+    }
+    static constexpr void tagged_fields(auto&& visit, auto& m) {
+      visit(0, m.code, "KzCode", since(2).ignorable());
+      visit(1, m.arguments, "KzArguments", since(2).ignorable());
     }
   };
 

@@ -20,7 +20,7 @@ struct HistoryFixture {
   }
   void restart() { history = RetentionHistory::parse(history.text()).value(); }
   LogConfig effective() const { return history.limit("t", config::effective_log_config(file, overrides), file); }
-  std::string remedy() const { return history.remedy("t", file).value_or(""); }
+  std::string remedy() const { return command_text(history.remedy("t", file).value_or(CommandWords())); }
 
   const config::KafkaConfig file = config::KafkaConfig::from({}).value();
   RetentionHistory history;
@@ -56,7 +56,7 @@ TEST_CASE_FIXTURE(HistoryFixture, "retention history: an older value deletes no 
   }
   restart();
   CHECK(effective().retention_ms == -1);
-  CHECK(remedy() == "kz configs --alter --topic t --add-config retention.ms=-1");
+  CHECK(remedy() == "--topic t --add-config retention.ms=-1");
 
   observe({10, 40, 3}, {{"segment.ms", "2"}});
   CHECK(effective().retention_ms == -1);
@@ -78,7 +78,7 @@ TEST_CASE_FIXTURE(HistoryFixture, "retention history: each way to delete records
     observe(kLatest, {});
     observe(kInBackup, {{"retention.bytes", "5"}});
     CHECK(effective().retention_bytes == -1);
-    CHECK(remedy() == "kz configs --alter --topic t --delete-config retention.bytes");
+    CHECK(remedy() == "--topic t --delete-config retention.bytes");
   }
   SUBCASE("by compaction") {
     observe(kLatest, {});
@@ -98,7 +98,7 @@ TEST_CASE_FIXTURE(HistoryFixture, "retention history: each way to delete records
     CHECK(effective().min_compaction_lag_ms == 7);
     CHECK(effective().delete_retention_ms == 86'400'000);
     CHECK(remedy() ==
-          "kz configs --alter --topic t --add-config 'cleanup.policy=[compact,delete],min.compaction.lag.ms=7' "
+          "--topic t --add-config 'cleanup.policy=[compact,delete],min.compaction.lag.ms=7' "
           "--delete-config delete.retention.ms");
   }
 }
@@ -109,7 +109,7 @@ TEST_CASE_FIXTURE(HistoryFixture, "retention history: a lost default protects th
   CHECK(history.unobserved() == std::vector<std::string>{"brokers/<default>"});
   observe({}, {}, "brokers/<default>");
   CHECK(effective().retention_ms == -1);
-  CHECK(remedy() == "kz configs --alter --broker-defaults --add-config log.retention.ms=-2");
+  CHECK(remedy() == "--broker-defaults --add-config log.retention.ms=-2");
 
   SUBCASE("the topic") { observe(kLatest, {{"retention.ms", "1000"}}); }
   SUBCASE("the broker") { observe(kLatest, {{"log.retention.ms", "1000"}}, "brokers/1"); }

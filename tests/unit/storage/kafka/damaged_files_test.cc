@@ -37,7 +37,7 @@ struct StoppedLog : LogFixture {
   static std::string problem(const Log& log) {
     std::vector<StalledWork> found;
     find_lost_records(log, found);
-    return found.empty() ? "" : found[0].problem;
+    return found.empty() ? "" : found[0].finding.message();
   }
   const int64_t batch_bytes = std::ssize(batch_of(2).bytes());
 };

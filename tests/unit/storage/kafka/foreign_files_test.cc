@@ -98,7 +98,7 @@ TEST_CASE("a read reports another file that has the name of the closed segment, 
   std::vector<StalledWork> found;
   find_lost_records(*log, found);
   REQUIRE(found.size() == 1);
-  CHECK(found[0].problem.contains(path + " is not the file that this server has closed"));
+  CHECK(found[0].finding.message().contains(path + " is not the file that this server has closed"));
 
   f.disk.put(path, original);
   CHECK(read_bases(*log, 0) == std::vector<Offset>{0});

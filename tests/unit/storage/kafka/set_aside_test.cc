@@ -175,7 +175,7 @@ TEST_CASE("set-aside records outlive their replica until they are dismissed or t
   CHECK_FALSE(f.disk.present(kept + "/00000000000000000000.log"));
   CHECK(f.disk.contents(kept + "/set-aside-offsets-0-2/00000000000000000000.log").size() == batch_of(2).size());
   REQUIRE(m->directories()[0].stalled.size() == 1);
-  CHECK(m->directories()[0].stalled[0].problem.ends_with(kept + "/set-aside-offsets-0-2"));
+  CHECK(m->directories()[0].stalled[0].finding.message().ends_with(kept + "/set-aside-offsets-0-2"));
 
   SUBCASE("dismissed") {
     REQUIRE(f.disk.set_modified(storage::dismiss_set_aside(f.disk, kept + "/set-aside-offsets-0-2").value(), kTime));

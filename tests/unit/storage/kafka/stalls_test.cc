@@ -180,7 +180,7 @@ TEST_CASE("stalls: a future timestamp is reported for the work that it holds bac
   };
   delete_before(1);
   CHECK(stalled({}) == "retention");
-  CHECK(m->directories()[0].stalled.at(0).advice.contains("before offset 2"));
+  CHECK(m->directories()[0].stalled.at(0).finding.remedy().contains("before offset 2"));
   CHECK(stalled({.retention_ms = -1}) == "");
   delete_before(2);
   CHECK(stalled({}) == "");
