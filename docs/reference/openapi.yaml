@@ -1712,16 +1712,30 @@ components:
           type: array
           items:
             type: object
-            required: [problem, remedy]
+            required: [level, where, problem, remedy, code, arguments, commands]
             additionalProperties: false
-            properties: {problem: {type: string}, remedy: {type: string}}
+            properties:
+              level: {enum: [problem, warning, note]}
+              where: {type: string}
+              problem: {type: string}
+              remedy: {type: string}
+              code: {type: string, description: 'Stable, unlike the texts.'}
+              arguments: {type: object, additionalProperties: true, description: The values in the texts.}
+              commands: {type: array, items: {type: array, items: {type: string}}, description: 'The words of each command in the remedy, unquoted.'}
         warnings:
           type: array
           items:
             type: object
-            required: [warning, remedy]
+            required: [level, where, warning, remedy, code, arguments, commands]
             additionalProperties: false
-            properties: {warning: {type: string}, remedy: {type: string}}
+            properties:
+              level: {enum: [problem, warning, note]}
+              where: {type: string}
+              warning: {type: string}
+              remedy: {type: string}
+              code: {type: string, description: 'Stable, unlike the texts.'}
+              arguments: {type: object, additionalProperties: true, description: The values in the texts.}
+              commands: {type: array, items: {type: array, items: {type: string}}, description: 'The words of each command in the remedy, unquoted.'}
         reassigning_partitions: {type: integer}
         offline_replicas:
           type: array
@@ -1741,13 +1755,16 @@ components:
               wait_ms: {type: [integer, 'null'], description: How much longer the controller waits for this replica}
     Finding:
       type: object
-      required: [level, where, finding, remedy]
+      required: [level, where, finding, remedy, code, arguments, commands]
       additionalProperties: false
       properties:
         level: {enum: [problem, warning, note]}
         where: {type: string}
         finding: {type: string}
         remedy: {type: string}
+        code: {type: string, description: 'Stable, unlike the texts.'}
+        arguments: {type: object, additionalProperties: true, description: The values in the texts.}
+        commands: {type: array, items: {type: array, items: {type: string}}, description: 'The words of each command in the remedy, unquoted.'}
     Throughput:
       type: object
       description: Rates since the previous sample, derived from end offsets and the leaders' log sizes.

@@ -6,21 +6,32 @@ from playwright.sync_api import expect
 
 import kzlib
 
-# Findings that are assembled from several parts, and are hard to provoke.
-EXAMPLES = {
-    "broker 1: retention of a-0 is stalled: the segment at offset 5 has a record with the future timestamp 9": (
-        "Broker 1：a-0 的过期清理已停滞：起始偏移量为 5 的日志段中有消息使用了未来的时间戳 9"
+# Findings that are hard to provoke: their code, arguments and commands, and their Chinese message and remedy.
+EXAMPLES = [
+    (
+        "retention_stalled",
+        {"reported_by": 0, "partition": "a-0", "offset": 5, "timestamp": 9, "next_offset": 7},
+        [["kz", "delete-records", "-b", "k:1"]],
+        "Broker 0：过期清理已停滞：a-0 中起始偏移量为 5 的日志段有消息使用了未来的时间戳 9",
+        "用 kz delete-records -b k:1 删除偏移量 7 之前的消息",
     ),
-    "this user lacks the Describe permission on the cluster, topics, groups, so the output may be incomplete": (
-        "当前用户没有集群、主题、消费组的 Describe 权限，显示的内容可能不完整"
+    (
+        "describe_denied",
+        {"cluster": True, "topics": False, "groups": True},
+        [["kz", "acls", "--group", "*"]],
+        "当前用户没有集群、消费组的 Describe 权限，显示的内容可能不完整",
+        "kz acls --group '*'",
     ),
-    "brokers 1, 2 are down": "Broker 1, 2 已宕机",
-    # Names stay as they are, even if they look like a pattern or a placeholder.
-    "group topics waits on a-0 for transaction $& {group}, which has been open since offset 7": (
-        "消费组 topics 在 a-0 上等待事务 $& {group}，该事务从偏移量 7 开始，至今未结束"
+    # Names stay as they are, even if they look like a placeholder.
+    (
+        "group_waits_for_transaction",
+        {"group": "topics", "topic": "a", "partition": 0, "transactional_id": "$& {group}", "offset": 7},
+        [["kz", "it's", "\x1b"]],
+        "消费组 topics 在 a-0 上等待事务 $& {group}，该事务从偏移量 7 开始，至今未结束",
+        r"kz 'it'\''s' $'\033'",
     ),
-    "broker 1: a finding of a newer release": "Broker 1：a finding of a newer release",
-}
+    ("of_a_newer_release", {}, [], "English message", "English remedy"),
+]
 
 
 def test_an_outage_is_explained_in_chinese(kz, tmp_path, open_tab):
@@ -45,7 +56,7 @@ def test_an_outage_is_explained_in_chinese(kz, tmp_path, open_tab):
             "解决办法： 启动 Broker 1",
             "1 个分区副本不足：a-0",
             "同步副本数小于 min.insync.replicas：b-0",
-            "用 kz configs set c min.insync.replicas=1 调低该配置",
+            "用 kz configs set c min.insync.replicas=1",
             "2 个分区离线（没有 Leader）：d-0",
             "1 个没有组协调器",
             "__consumer_offsets 只有一个副本",
@@ -58,12 +69,15 @@ def test_an_outage_is_explained_in_chinese(kz, tmp_path, open_tab):
         dev.stop()
 
 
-def test_nested_findings_are_translated_and_unknown_text_is_kept(open_tab, cluster):
+def test_findings_are_worded_from_their_codes_and_arguments(open_tab, cluster):
     def with_examples(route):
-        problems = [{"problem": english, "remedy": ""} for english in EXAMPLES]
+        english = {"level": "problem", "where": "", "problem": "English message", "remedy": "English remedy"}
+        problems = [{**english, "code": e[0], "arguments": e[1], "commands": e[2]} for e in EXAMPLES]
         route.fulfill(json={**route.fetch().json(), "problems": problems, "warnings": []})
 
     ui = open_tab(cluster.url, locale="zh-CN")
     ui.page.route("**/api/clusters/*/status*", with_examples)
-    expect(ui.open("overview").main.locator(".findings strong")).to_have_text(list(EXAMPLES.values()))
+    findings = ui.open("overview").main.locator(".findings")
+    expect(findings.locator("strong")).to_have_text([example[3] for example in EXAMPLES])
+    expect(findings.locator("li")).to_contain_text([example[4] for example in EXAMPLES])
     ui.page.unroute_all(behavior="wait")

@@ -1,5 +1,6 @@
 import type { Schema } from "../api/types";
 import { t } from "../i18n";
+import { wordFinding } from "../i18n/findings";
 import { Badge, Prose, type Tone } from "./display";
 
 type Finding = Schema<"Finding">;
@@ -12,7 +13,7 @@ export function Findings({ findings }: { findings: Finding[] }) {
   };
   return (
     <ul class="findings">
-      {findings.map(({ level, where, finding, remedy }) => (
+      {findings.map(wordFinding).map(({ level, where, finding, remedy }) => (
         <li>
           <Badge tone={levels[level][0]}>{levels[level][1]}</Badge>
           <div>

@@ -1,32 +1,46 @@
-// Translates the problems and remedies on the overview. They arrive as English text, partly from the brokers, so they
-// are matched against the patterns in findings.zh.ts.
+// Words a finding in the user's language. The server sends the English; the Chinese is built from the code and the arguments.
 import { language } from ".";
+import type { Schema } from "../api/types";
 import { findingsZh } from "./findings.zh";
 
-const PLACEHOLDER = /\{([#*]?)(\w+)\}/g;
-// Clients choose the names in a finding, and a long one could make the matching slow.
-const LENGTH_MAX = 1000;
+type Finding = Schema<"Finding">;
 
-function compile(pattern: string): RegExp {
-  const source = pattern
-    .replace(/[.+?^$()\\]|(?<!\{)\*/g, "\\$&")
-    .replace(/\[(.*?)\]/g, "(?:$1)")
-    .replace(PLACEHOLDER, (_, kind: string, name: string) => `(?<${name}>${kind === "#" ? "\\d+(?:, \\d+)*" : ".+?"})`);
-  return new RegExp(`^${source}$`, "s");
+/** Like shell_quote_for_display() on the server. */
+function quote(word: string): string {
+  if (/^(?!=)[\w.,:/@+=-]+$/.test(word)) return word;
+  if (!/\p{C}/u.test(word)) return `'${word.replaceAll("'", "'\\''")}'`;
+  return `$'${Array.from(new TextEncoder().encode(word), (byte) => "\\" + byte.toString(8).padStart(3, "0")).join("")}'`;
 }
 
-const rules = Object.entries(findingsZh).map(([pattern, chinese]) => ({ english: compile(pattern), chinese }));
+/** Returns the position of the first `wanted` outside of braces, or the length. */
+function findUnnested(text: string, wanted: string): number {
+  let i = 0;
+  for (let depth = 0; i < text.length && (depth > 0 || text[i] !== wanted); i++)
+    depth += +(text[i] === "{") - +(text[i] === "}");
+  return i;
+}
 
-/** Text that matches no pattern, such as an error from the operating system, stays English. */
-export function translateFinding(text: string): string {
-  if (language.value === "en" || text.length > LENGTH_MAX) return text;
-  for (const { english, chinese } of rules) {
-    const match = english.exec(text);
-    if (!match) continue;
-    return chinese.replace(PLACEHOLDER, (_, kind: string, name: string) => {
-      const value = match.groups![name]!;
-      return kind === "*" ? translateFinding(value) : value;
-    });
-  }
-  return text;
+/** A finding without Chinese, which only passes on an error, stays English. */
+export function wordFinding(english: Finding): Finding {
+  const { code, arguments: values, commands } = english;
+  const chinese = language.value === "en" ? undefined : findingsZh[code];
+  if (!chinese) return english;
+  const unused = [...commands];
+  const field = (text: string): string => {
+    if (text.startsWith("@")) return expand(findingsZh[text]![0]);
+    const [, name, wanted, branches] = /^(\w+)(?:=(.*?))?(?:\?(.*))?$/.exec(text)!;
+    const value = values[name!] === false ? "" : [values[name!]].flat().join(", ");
+    if (branches === undefined) return value;
+    const bar = findUnnested(branches, "|");
+    return expand((wanted === undefined ? value : value === wanted) ? branches.slice(0, bar) : branches.slice(bar + 1));
+  };
+  const expand = (text: string): string => {
+    const start = text.search(/\{|`\$`/);
+    if (start < 0) return text;
+    const isField = text[start] === "{";
+    const end = isField ? start + 1 + findUnnested(text.slice(start + 1), "}") : start + 2;
+    const value = isField ? field(text.slice(start + 1, end)) : `\`${(unused.shift() ?? []).map(quote).join(" ")}\``;
+    return text.slice(0, start) + value + expand(text.slice(end + 1));
+  };
+  return { ...english, finding: expand("{@reported_by}" + chinese[0]), remedy: expand(chinese[1] ?? "") };
 }

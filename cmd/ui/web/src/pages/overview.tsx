@@ -7,7 +7,6 @@ import { PageHeader } from "../components/page";
 import { Empty, Loaded, Panel } from "../components/panel";
 import { Table } from "../components/table";
 import { t } from "../i18n";
-import { translateFinding } from "../i18n/findings";
 import { formatByteRate, formatByteSum, formatCompact, formatCount, NONE } from "../lib/format";
 import { groupColumns } from "./groups/columns";
 import { NoGroups } from "./groups/empty";
@@ -54,18 +53,8 @@ export function OverviewPage() {
   const cluster = summary.failure ? undefined : summary.data;
   const health = status.failure ? undefined : status.data;
   const findings: Schema<"Finding">[] = [
-    ...(health?.problems ?? []).map(({ problem, remedy }) => ({
-      level: "problem" as const,
-      where: "",
-      finding: translateFinding(problem),
-      remedy: translateFinding(remedy),
-    })),
-    ...(health?.warnings ?? []).map(({ warning, remedy }) => ({
-      level: "warning" as const,
-      where: "",
-      finding: translateFinding(warning),
-      remedy: translateFinding(remedy),
-    })),
+    ...(health?.problems ?? []).map((entry) => ({ ...entry, finding: entry.problem })),
+    ...(health?.warnings ?? []).map((entry) => ({ ...entry, finding: entry.warning })),
   ];
   const down = health?.brokers.filter((broker) => broker.state === "down").length;
   return (
