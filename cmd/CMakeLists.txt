@@ -8,7 +8,7 @@ else()
 endif()
 kz_library(kz_cmd FOLDERS cli terminal zookeeper checks container
   LINKS kz_server kz_admin kz_record_schema kz_web_assets CLI11::CLI11 PkgConfig::libedit)
-kz_sources(kz_cmd FOLDERS kafka_client schemas tool zk_client)
+kz_sources(kz_cmd FOLDERS certificates kafka_client schemas tool zk_client)
 kz_sources(kz_cmd FOLDERS kafka UNITS 3)
 kz_sources(kz_cmd FOLDERS deploy UNITS 4)
 kz_sources(kz_cmd FOLDERS dev doctor

@@ -52,12 +52,11 @@ LAYERS = {
 DEPLOY_FOLDERS = {
     "model": [],
     "planning": ["model"],
-    "pki": ["model"],
     "system": ["model"],
     "transport": ["model", "system"],
-    "agent": ["model", "pki", "planning", "system"],
-    "operations": ["model", "pki", "planning"],
-    "backup": ["model", "operations", "pki", "planning", "system"],
+    "agent": ["model", "planning", "system"],
+    "operations": ["model", "planning"],
+    "backup": ["model", "operations", "planning", "system"],
 }
 
 # Headers that take seconds to compile stay in one place.
@@ -190,7 +189,7 @@ def test_deployment_planning_does_no_io():
         f"{path} includes {header}"
         for path, header in INCLUDES
         if path.startswith(pure)
-        and (header == FILE_DESCRIPTOR or not header.startswith((*pure, "core/", "cmd/checks/")))
+        and (header == FILE_DESCRIPTOR or not header.startswith((*pure, "core/", "cmd/checks/", "cmd/certificates/descriptions.h")))
     ] == []
     assert [
         f"{path} includes <{header}>"

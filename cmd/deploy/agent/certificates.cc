@@ -12,8 +12,8 @@
 #include <utility>
 
 #include <ranges>
+#include "cmd/certificates/x509.h"
 #include "cmd/deploy/model/backup_requests.h"
-#include "cmd/deploy/pki/certificates_x509.h"
 #include "cmd/deploy/planning/secure_settings.h"
 #include "cmd/deploy/system/account.h"
 #include "cmd/deploy/system/files.h"
@@ -67,13 +67,13 @@ Fallible<CertificateFacts> gather_certificate_facts(AgentSession& session, const
   CertificateFacts facts;
   facts.clock_ms = wall_ms();
   KZ_TRY(const std::string trust_store, read_tls_file(trust_store_path(session.host)));
-  facts.trusted = read_authorities(trust_store);
+  facts.trusted = pki::read_authorities(trust_store);
   KZ_TRY(const std::string key_store, read_tls_file(key_store_path(session.host)));
-  facts.certificate = read_host_certificate(key_store);
+  facts.certificate = pki::read_host_certificate(key_store);
   facts.key_protected = !facts.certificate || is_host_key_protected(session.host);
   KZ_TRY(const auto keys, read_authority_keys(session.host));
   for (const auto& [path, text] : keys) {
-    if (std::optional<Authority> signer = read_signer(text)) facts.signers.push_back(std::move(*signer));
+    if (std::optional<Authority> signer = pki::read_signer(text)) facts.signers.push_back(std::move(*signer));
   }
   std::ranges::sort(facts.signers, {}, &Authority::generation);
   return facts;
@@ -82,9 +82,10 @@ Fallible<CertificateFacts> gather_certificate_facts(AgentSession& session, const
 Fallible<Authority> create_authority(AgentSession& session, const CreateAuthority& request) {
   const std::string path = tls_dir(session.host) + "/" + authority_key_name(request.generation);
   KZ_TRY(const std::string existing, read_tls_file(path));
-  if (read_signer(existing)) return failure("cannot create a CA: " + path + " exists", "run the same command again");
-  KZ_TRY(const std::string text, generate_authority(session.cluster.name, request.generation, wall_ms()));
-  std::optional<Authority> created = read_signer(text);
+  if (pki::read_signer(existing))
+    return failure("cannot create a CA: " + path + " exists", "run the same command again");
+  KZ_TRY(const std::string text, pki::generate_authority(session.cluster.name, request.generation, wall_ms()));
+  std::optional<Authority> created = pki::read_signer(text);
   if (!created) return failure("cannot read the CA that was just created");
   KZ_RETURN_IF_ERROR(write_tls_file(session.host, path, text, kSecretFileMode));
   return std::move(*created);
@@ -97,11 +98,11 @@ Fallible<std::vector<std::string>> export_authority_keys(AgentSession& session, 
 }
 
 Fallible<Done> import_authority_key(AgentSession& session, const ImportAuthorityKey& request) {
-  const std::optional<Authority> signer = read_signer(request.key);
+  const std::optional<Authority> signer = pki::read_signer(request.key);
   if (!signer) return failure("the key of the CA is invalid");
   const std::string path = tls_dir(session.host) + "/" + authority_key_name(signer->generation);
   KZ_TRY(const std::string existing, read_tls_file(path));
-  if (read_signer(existing).value_or(*signer) != *signer)
+  if (pki::read_signer(existing).value_or(*signer) != *signer)
     return failure(path + " has the key of another CA", "move it away");
   KZ_TRY(const bool changed, write_tls_file(session.host, path, request.key, kSecretFileMode));
   return Done{changed};
@@ -109,14 +110,14 @@ Fallible<Done> import_authority_key(AgentSession& session, const ImportAuthority
 
 Fallible<Done> set_trust(AgentSession& session, const SetTrust& request) {
   const std::string text = trust_store_text(request.trusted);
-  if (request.trusted.empty() || read_authorities(text) != request.trusted) {
+  if (request.trusted.empty() || pki::read_authorities(text) != request.trusted) {
     return failure("the new trust store is empty or invalid");
   }
   Done done;
   KZ_TRY(done.changed, write_tls_file(session.host, trust_store_path(session.host), text, FileMode{}));
   KZ_TRY(const auto keys, read_authority_keys(session.host));
   for (const auto& [path, key] : keys) {
-    const std::optional<Authority> signer = read_signer(key);
+    const std::optional<Authority> signer = pki::read_signer(key);
     if (signer && std::ranges::find(request.trusted, *signer) != request.trusted.end()) continue;
     KZ_TRY(done.changed, remove_path(path));
   }
@@ -126,9 +127,11 @@ Fallible<Done> set_trust(AgentSession& session, const SetTrust& request) {
 Fallible<std::string> sign_certificate(AgentSession& session, const SignCertificate& request) {
   KZ_TRY(const auto keys, read_authority_keys(session.host));
   for (const auto& [path, text] : keys) {
-    const std::optional<Authority> signer = read_signer(text);
+    const std::optional<Authority> signer = pki::read_signer(text);
     if (!signer || signer->name != request.issuer) continue;
-    return sign_host_certificate(text, session.cluster, request, wall_ms());
+    const ClusterSpec& cluster = session.cluster;
+    return pki::sign_host_certificate(
+        text, {request.request, cluster.name, request.host, request.names, cluster.certificate_days}, wall_ms());
   }
   return failure(fmt::format("{} has no key of the CA \"{}\"", tls_dir(session.host), request.issuer));
 }
@@ -153,7 +156,7 @@ Fallible<void> activate_key_store(const HostSpec& host, const std::string& stage
 }
 
 Fallible<Done> install_key_store(const HostSpec& host, const std::string& text) {
-  if (!read_host_certificate(text)) return failure("the new certificate does not belong to the requested key");
+  if (!pki::read_host_certificate(text)) return failure("the new certificate does not belong to the requested key");
   const std::string staged = key_store_path(host) + ".new";
   KZ_RETURN_IF_ERROR(write_tls_file(host, staged, text, kSecretFileMode));
   if (const Fallible<void> activated = activate_key_store(host, staged); !activated) {
@@ -201,7 +204,7 @@ void add_certificate_handlers(Handlers& handlers) {
   const auto pending_key = std::make_shared<std::string>();
   handlers.add<RequestCertificate>(Access::kChange,
                                    [pending_key](AgentSession&, const RequestCertificate&) -> Fallible<std::string> {
-                                     KZ_TRY(KeyAndRequest generated, generate_key_and_request());
+                                     KZ_TRY(pki::KeyAndRequest generated, pki::generate_key_and_request());
                                      *pending_key = std::move(generated.key);
                                      return std::move(generated.request);
                                    });

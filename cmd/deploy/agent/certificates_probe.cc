@@ -9,8 +9,8 @@
 #include <memory>
 #include <optional>
 
+#include "cmd/certificates/x509.h"
 #include "cmd/deploy/agent/certificates.h"
-#include "cmd/deploy/pki/certificates_x509.h"
 #include "core/base/file_descriptor.h"
 #include "core/tls/key_store.h"
 #include "core/tls/store_formats.h"
@@ -45,10 +45,10 @@ void probe_handshake(const net::TlsContext& context, int fd, ServedCertificate& 
     return;
   }
   ERR_clear_error();
-  served.serial = serial_text(certificate);
+  served.serial = pki::serial_text(certificate);
   const STACK_OF(X509_NAME)* const authorities = SSL_get0_peer_CA_list(ssl.get());
   for (int i = 0; i < sk_X509_NAME_num(authorities); ++i) {
-    served.client_authorities.push_back(common_name(sk_X509_NAME_value(authorities, i)));
+    served.client_authorities.push_back(pki::common_name(sk_X509_NAME_value(authorities, i)));
   }
 }
 

@@ -9,9 +9,9 @@
 #include <map>
 #include <utility>
 
+#include "cmd/certificates/x509.h"
 #include "cmd/deploy/model/backup_requests.h"
 #include "cmd/deploy/operations/responses.h"
-#include "cmd/deploy/pki/certificates_x509.h"
 #include "cmd/deploy/system/files.h"
 #include "core/base/result.h"
 #include "core/text/text.h"
@@ -36,7 +36,8 @@ Fallible<void> fill_and_publish(const std::string& temporary, const std::string&
       {"cluster.toml", spec_text},
       {storage::zk::snapshot_name(backup.zxid, storage::zk::Compression::kNone), backup.snapshot}};
   if (!backup.admin_password.empty()) files[kPasswordFile] = password;
-  for (const std::string& key : backup.authority_keys) files[authority_key_name(read_signer(key)->generation)] = key;
+  for (const std::string& key : backup.authority_keys)
+    files[authority_key_name(pki::read_signer(key)->generation)] = key;
   for (const auto& [name, content] : files) {
     KZ_RETURN_IF_ERROR(write_text(fmt::format("{}/{}", temporary, name), content, {.permissions = 0600}));
   }
@@ -78,7 +79,7 @@ Fallible<Backup> read_backup(const std::string& path) {
       backup.zxid = *zxid;
       backup.snapshot = std::move(*content);
     } else if (is_key) {
-      valid = read_signer(*content).has_value();
+      valid = pki::read_signer(*content).has_value();
       backup.authority_keys.push_back(std::move(*content));
     } else {
       backup.admin_password = trim(*content);
@@ -91,7 +92,8 @@ Fallible<Backup> read_backup(const std::string& path) {
         fmt::format("{} is not a backup: it has {} snapshots of ZooKeeper instead of one", path, snapshot_count),
         "name a directory that `kz deploy backup` has written, and that you may read");
   }
-  std::ranges::sort(backup.authority_keys, {}, [](const std::string& key) { return read_signer(key)->generation; });
+  std::ranges::sort(backup.authority_keys, {},
+                    [](const std::string& key) { return pki::read_signer(key)->generation; });
   return backup;
 }
 

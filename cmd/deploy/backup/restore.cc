@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "cmd/certificates/x509.h"
 #include "cmd/deploy/backup/reconcile_logs.h"
 #include "cmd/deploy/backup/take_backup.h"
 #include "cmd/deploy/model/backup_requests.h"
@@ -17,7 +18,6 @@
 #include "cmd/deploy/operations/certificates.h"
 #include "cmd/deploy/operations/records.h"
 #include "cmd/deploy/operations/survey.h"
-#include "cmd/deploy/pki/certificates_x509.h"
 #include "cmd/deploy/planning/identity.h"
 #include "cmd/deploy/planning/render.h"
 #include "cmd/deploy/planning/topology.h"
@@ -110,7 +110,7 @@ class Restore {
       with_key.insert(with_key.end(), files.signers.begin(), files.signers.end());
     const std::vector<std::string>& pinned = spec_.ca_fingerprints;
     for (const std::string& key : backup_.authority_keys) {
-      const Authority authority = *read_signer(key);
+      const Authority authority = *pki::read_signer(key);
       if (!pinned.empty() && std::ranges::count(pinned, authority.sha256) == 0) continue;
       trusted_.push_back(authority);
       if (std::ranges::count(with_key, authority) == 0) missing_keys_.push_back(key);

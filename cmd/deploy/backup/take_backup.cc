@@ -4,10 +4,10 @@
 
 #include <algorithm>
 
+#include "cmd/certificates/x509.h"
 #include "cmd/deploy/model/backup_requests.h"
 #include "cmd/deploy/operations/certificates.h"
 #include "cmd/deploy/operations/survey.h"
-#include "cmd/deploy/pki/certificates_x509.h"
 #include "cmd/deploy/planning/metadata_snapshot.h"
 #include "cmd/deploy/planning/topology.h"
 #include "core/base/result.h"
@@ -68,7 +68,7 @@ Fallible<void> add_secrets(Deployment& deployment, Backup& backup) {
   std::vector<std::string> keys;
   for (const auto& [host, own] : exported) keys.insert(keys.end(), own.begin(), own.end());
   for (const Authority& authority : plan.trusted) {
-    const auto key = std::ranges::find(keys, std::optional(authority), read_signer);
+    const auto key = std::ranges::find(keys, std::optional(authority), pki::read_signer);
     if (key != keys.end()) backup.authority_keys.push_back(*key);
   }
   if (backup.authority_keys.empty()) {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "cmd/deploy/pki/certificates_x509.h"
+#include "cmd/certificates/x509.h"
 #include "cmd/deploy/planning/spec_rules.h"
 #include "cmd/deploy/planning/topology.h"
 
@@ -18,7 +18,7 @@ bool is_valid_password(const std::string& text) {
 
 // The members must describe the one certificate in `pem`, and `pem` must have nothing else.
 bool is_valid_authority(const Authority& authority) {
-  return read_authorities(authority.pem) == std::vector{authority} && is_moderate(authority.generation);
+  return pki::read_authorities(authority.pem) == std::vector{authority} && is_moderate(authority.generation);
 }
 
 bool is_valid_server(const ServerFacts& server, Role role) {

@@ -104,7 +104,8 @@ void make_broker_secure(const HostSpec& host, Settings& settings) {
 
   settings["listener.name.internal.ssl.client.auth"] = "required";
   // One name for all hosts, so that adding a host does not change super.users on the others.
-  settings["ssl.principal.mapping.rules"] = fmt::format("RULE:^CN=.*,OU={},O=.*$/{}/", kHostCertificateUnit, kHostUser);
+  settings["ssl.principal.mapping.rules"] =
+      fmt::format("RULE:^CN=.*,OU={},O=.*$/{}/", pki::kHostCertificateUnit, kHostUser);
   settings["sasl.enabled.mechanisms"] = "SCRAM-SHA-256,SCRAM-SHA-512";
   std::vector<std::string> scram_listeners{"client"};
   for (const ExtraListener& extra : extra_listeners(host)) scram_listeners.push_back(lower(extra.bound.listener));

@@ -5,7 +5,7 @@
 #include <climits>
 #include <filesystem>
 
-#include "cmd/deploy/pki/certificates_x509.h"
+#include "cmd/certificates/x509.h"
 #include "cmd/process/random_bytes.h"
 #include "cmd/process/wall_clock.h"
 #include "cmd/zk_client/blocking_zk_client.h"
@@ -39,9 +39,10 @@ Fallible<std::string> broker_key_store(const DevOptions& options, const std::str
   if (options.listens_everywhere()) ::gethostname(machine, HOST_NAME_MAX);
   std::set<std::string> names{"localhost", "127.0.0.1", "::1", machine, options.local_host(), options.client_host()};
   if (options.listens_everywhere()) names.insert(net::qualified_machine_name());
-  KZ_TRY(const auto key, deploy::generate_key_and_request());
-  const deploy::SignCertificate order{.request = key.request, .host = "broker", .names = {names.begin(), names.end()}};
-  KZ_TRY(const auto certificate, deploy::sign_host_certificate(authority, {.name = "dev"}, order, wall_ms()));
+  KZ_TRY(const auto key, pki::generate_key_and_request());
+  const pki::CertificateOrder order{
+      .request = key.request, .cluster = "dev", .host = "broker", .names = {names.begin(), names.end()}};
+  KZ_TRY(const auto certificate, pki::sign_host_certificate(authority, order, wall_ms()));
   return key.key + certificate;
 }
 
@@ -71,9 +72,9 @@ Fallible<DevSecurity> set_up_security(const DevOptions& options, const std::stri
                                       const std::string& zookeeper) {
   const std::string folder = std::filesystem::absolute(options.data_dir + "/security").string();
   KZ_RETURN_IF_ERROR(with_context(storage::posix_fs().create_directories(folder), folder));
-  KZ_TRY(const auto new_authority, deploy::generate_authority("dev", 1, wall_ms()));
+  KZ_TRY(const auto new_authority, pki::generate_authority("dev", 1, wall_ms()));
   KZ_TRY(const auto authority, read_or_create(folder + "/ca-key.pem", new_authority));
-  if (!deploy::read_signer(authority)) return failure(folder + "/ca-key.pem is corrupt", "delete it to get a new CA");
+  if (!pki::read_signer(authority)) return failure(folder + "/ca-key.pem is corrupt", "delete it to get a new CA");
   KZ_TRY(const auto password_file, read_or_create(folder + "/password", hex_text(server::random_bytes(16))));
   const std::string password(trim(password_file));
   KZ_TRY(const auto key_store, broker_key_store(options, authority));

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "cmd/deploy/pki/certificates_x509.h"
+#include "cmd/certificates/x509.h"
 #include "cmd/deploy/planning/certificate_plan.h"
 #include "cmd/deploy/planning/render.h"
 #include "cmd/deploy/planning/secure_settings.h"
@@ -240,35 +240,35 @@ TEST_CASE("deploy certificates: an issued certificate has the host's names, and 
 
   // The signer's clock is an hour ahead of the real one, which the handshake uses.
   const int64_t now_ms = (std::time(nullptr) + 3600) * 1000;
-  const std::string authority = generate_authority("prod", 4, now_ms).value();
-  const Authority described = read_signer(authority).value();
+  const std::string authority = pki::generate_authority("prod", 4, now_ms).value();
+  const Authority described = pki::read_signer(authority).value();
   CHECK(described.generation == 4);
   CHECK(days_left(described.not_after_ms, now_ms) >= 3650);
   CHECK_FALSE(described.pem.contains("PRIVATE KEY"));
-  CHECK(read_authorities(described.pem) == std::vector<Authority>{described});
+  CHECK(pki::read_authorities(described.pem) == std::vector<Authority>{described});
 
-  const KeyAndRequest own = generate_key_and_request().value();
-  SignCertificate order{described.name, own.request, "a", names};
-  const std::string signed_text = sign_host_certificate(authority, spec, order, now_ms).value();
-  const HostCertificate certificate = read_host_certificate(own.key + signed_text).value();
+  const pki::KeyAndRequest own = pki::generate_key_and_request().value();
+  pki::CertificateOrder order{own.request, "prod", "a", names};
+  const std::string signed_text = pki::sign_host_certificate(authority, order, now_ms).value();
+  const HostCertificate certificate = pki::read_host_certificate(own.key + signed_text).value();
   CHECK(certificate.names == names);
   CHECK(certificate.issuer == described.name);
   CHECK(certificate.not_after_ms == now_ms + 365 * kDay);
-  CHECK_FALSE(read_host_certificate(generate_key_and_request()->key + signed_text));
+  CHECK_FALSE(pki::read_host_certificate(pki::generate_key_and_request()->key + signed_text));
 
   tls::Settings settings;
   settings.key_store.pem = own.key + signed_text;
   settings.trust_store.pem = described.pem;
   CHECK(net::try_handshake(settings, settings));
-  settings.trust_store.pem = read_signer(generate_authority("prod", 4, now_ms).value())->pem;
+  settings.trust_store.pem = pki::read_signer(pki::generate_authority("prod", 4, now_ms).value())->pem;
   CHECK_FALSE(net::try_handshake(settings, settings));
 
-  spec.certificate_days = 9999;
-  CHECK(read_host_certificate(own.key + sign_host_certificate(authority, spec, order, now_ms).value())->not_after_ms ==
-        described.not_after_ms);
+  order.days = 9999;
+  CHECK(pki::read_host_certificate(own.key + pki::sign_host_certificate(authority, order, now_ms).value())
+            ->not_after_ms == described.not_after_ms);
   order.names = {"a,DNS:b"};
-  CHECK_FALSE(sign_host_certificate(authority, spec, order, now_ms));
-  CHECK_FALSE(sign_host_certificate(authority, spec, {described.name, "garbage", "a", names}, now_ms));
+  CHECK_FALSE(pki::sign_host_certificate(authority, order, now_ms));
+  CHECK_FALSE(pki::sign_host_certificate(authority, {"garbage", "prod", "a", names}, now_ms));
 }
 
 TEST_CASE("deploy certificates: a secure spec cannot weaken its settings") {

@@ -9,9 +9,10 @@
 #include <string>
 #include <vector>
 
-#include "cmd/deploy/model/certificate_requests.h"
+#include "cmd/certificates/descriptions.h"
+#include "core/base/failure.h"
 
-namespace kz::deploy {
+namespace kz::pki {
 
 // Returns the private key and the self-signed certificate of a new CA, which is valid for ten years.
 Fallible<std::string> generate_authority(const std::string& cluster, int64_t generation, int64_t now_ms);
@@ -22,10 +23,17 @@ struct KeyAndRequest {
 };
 Fallible<KeyAndRequest> generate_key_and_request();
 
+struct CertificateOrder {
+  std::string request{};  // in PKCS #10; only its public key is used
+  std::string cluster{};
+  std::string host{};
+  std::vector<std::string> names{};  // the DNS names and IP addresses
+  int64_t days = 365;                // the certificate expires with the CA if that is earlier
+};
 // Returns a host certificate for servers and clients. `authority` is a result of generate_authority(). The validity
 // starts one day before now_ms, for peers whose clock is behind.
-Fallible<std::string> sign_host_certificate(const std::string& authority, const ClusterSpec& cluster,
-                                            const SignCertificate& order, int64_t now_ms);
+Fallible<std::string> sign_host_certificate(const std::string& authority, const CertificateOrder& order,
+                                            int64_t now_ms);
 
 // Returns the certificates of a trust store, oldest generation first. Empty if the text is invalid.
 std::vector<Authority> read_authorities(const std::string& trust_store);
@@ -37,4 +45,4 @@ std::string serial_text(const X509* certificate);
 // Empty if the name has no common name.
 std::string common_name(const X509_NAME* name);
 
-}  // namespace kz::deploy
+}  // namespace kz::pki

@@ -1,4 +1,4 @@
-#include "cmd/deploy/pki/certificates_x509.h"
+#include "cmd/certificates/x509.h"
 
 #include <arpa/inet.h>
 #include <fmt/format.h>
@@ -21,7 +21,7 @@
 #include "core/tls/key_store.h"
 #include "core/tls/store_formats.h"
 
-namespace kz::deploy {
+namespace kz::pki {
 namespace {
 
 using OwnedBio = std::unique_ptr<BIO, tls::Freed<BIO_free_all>>;
@@ -194,10 +194,10 @@ Fallible<KeyAndRequest> generate_key_and_request() {
   return result;
 }
 
-Fallible<std::string> sign_host_certificate(const std::string& authority, const ClusterSpec& cluster,
-                                            const SignCertificate& order, int64_t now_ms) {
+Fallible<std::string> sign_host_certificate(const std::string& authority, const CertificateOrder& order,
+                                            int64_t now_ms) {
   const std::optional<tls::KeyEntry> signer = read_key_entry(authority);
-  if (!signer) return failure("the key of the CA is corrupt", "run `kz deploy certs rotate-ca`");
+  if (!signer) return failure("the key of the CA is corrupt");
   X509* const issuer = signer->chain.front().get();
 
   const OwnedBio input(BIO_new_mem_buf(order.request.data(), static_cast<int>(order.request.size())));
@@ -208,12 +208,12 @@ Fallible<std::string> sign_host_certificate(const std::string& authority, const 
   }
 
   const X509Field subject[] = {
-      {NID_organizationName, cluster.name},
+      {NID_organizationName, order.cluster},
       {NID_organizationalUnitName, kHostCertificateUnit},
       {NID_commonName, order.host},
   };
   const int64_t not_after_ms =
-      std::min(now_ms + cluster.certificate_days * kCertificateDayMs, asn1_time_ms(X509_get0_notAfter(issuer)));
+      std::min(now_ms + order.days * kCertificateDayMs, asn1_time_ms(X509_get0_notAfter(issuer)));
   KZ_TRY(const tls::Certificate certificate,
          start_certificate(key, random_serial(), subject, now_ms - kBackdateMs, not_after_ms));
   KZ_TRY(const std::string names, alternative_names_text(order.names));
@@ -260,4 +260,4 @@ std::string common_name(const X509_NAME* name) {
   return index < 0 ? "" : std::string(asn1_bytes(X509_NAME_ENTRY_get_data(X509_NAME_get_entry(name, index))));
 }
 
-}  // namespace kz::deploy
+}  // namespace kz::pki
