@@ -10,6 +10,7 @@
 #include "cmd/deploy/operations/remove_host.h"
 #include "cmd/deploy/planning/topology.h"
 #include "cmd/deploy/secure_verbs.h"
+#include "cmd/deploy/spec_edits.h"
 #include "cmd/deploy/spec_file.h"
 #include "cmd/deploy/system/files.h"
 #include "core/base/result.h"

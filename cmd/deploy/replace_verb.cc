@@ -16,6 +16,7 @@
 #include "cmd/deploy/planning/preflight.h"
 #include "cmd/deploy/planning/spec_rules.h"
 #include "cmd/deploy/planning/topology.h"
+#include "cmd/deploy/spec_edits.h"
 #include "cmd/deploy/spec_file.h"
 #include "core/base/result.h"
 

@@ -5,6 +5,7 @@
 #include "cmd/deploy/planning/preflight.h"
 #include "cmd/deploy/planning/render.h"
 #include "cmd/deploy/planning/topology.h"
+#include "cmd/deploy/spec_edits.h"
 #include "cmd/deploy/spec_file.h"
 #include "core/base/check.h"
 

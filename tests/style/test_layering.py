@@ -65,7 +65,7 @@ HEAVY_HEADERS = {
     "boost/beast": "net/http/",
     "spdlog/": "cmd/process/logging.cc",
     "CLI/": "cmd/cli/",
-    "toml++/": ("cmd/cli/", "cmd/deploy/spec_file.cc"),
+    "toml++/": ("cmd/cli/", "cmd/deploy/spec_syntax.h"),
     "google/protobuf/": "core/record_schema/protobuf",
     "re2/": (
         "core/admin/browse/record_filter.cc",

@@ -69,4 +69,9 @@ Fallible<void> check_directory_path(std::string_view path, bool local) {
   return {};
 }
 
+Fallible<void> check_cluster_id_text(std::string_view id) {
+  if (check_name("id" + std::string(id))) return {};
+  return failure("must be the id that `kz status` shows");
+}
+
 }  // namespace kz::deploy

@@ -24,6 +24,7 @@ std::string destination_host(std::string_view destination);
 
 // Each function fails with the rule that the value breaks, such as "must not be empty".
 Fallible<void> check_name(std::string_view name);  // of a cluster, a host or a user
+Fallible<void> check_cluster_id_text(std::string_view id);
 Fallible<void> check_host_address(std::string_view address);
 Fallible<void> check_destination(std::string_view destination);
 // For a normalized path. Spaces and non-ASCII characters are allowed only on a local host.

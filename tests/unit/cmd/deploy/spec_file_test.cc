@@ -7,6 +7,7 @@
 
 #include "cmd/deploy/planning/initial_spec.h"
 #include "cmd/deploy/planning/preflight.h"
+#include "cmd/deploy/spec_edits.h"
 #include "tests/unit/cmd/deploy/planning_fixtures.h"
 #include "tests/unit/temp_dir.h"
 
