@@ -1,6 +1,7 @@
 #include "cmd/cli/option_table.h"
 
 #include <algorithm>
+#include <cctype>
 #include <cstdint>
 #include <ranges>
 #include <vector>
@@ -135,8 +136,12 @@ std::string unknown_option_hint(const Command& command, const std::string& name)
   }
   std::string text;
   for (const Option& o : command.options) {
-    if (name.starts_with(o.name) && (o.kind != ArgKind::kFlag || name.contains("--"))) {
-      text = "a space is missing: " + o.spelled() + " " + name.substr(std::string_view(o.name).size());
+    const std::string rest = name.starts_with(o.name) ? name.substr(std::string_view(o.name).size()) : "";
+    // In --key-field, "-field" continues the name. In --offset-1, "-1" is a value.
+    const bool is_value = !rest.empty() && (!std::string_view("-_.").contains(rest[0]) ||
+                                            !std::isalpha(static_cast<unsigned char>(rest[1])));
+    if (rest.starts_with("--") || (is_value && o.kind != ArgKind::kFlag)) {
+      text = "a space is missing: " + o.spelled() + " " + rest;
     } else if (text.empty() && name.size() > 2 &&
                (std::string_view(o.name).starts_with(name) || std::string_view(o.name).ends_with("-" + name))) {
       text = "did you mean " + o.spelled() + "?";

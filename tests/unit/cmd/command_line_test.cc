@@ -97,6 +97,9 @@ TEST_CASE("a misspelled option gets a suggestion only if one is close") {
   CHECK(parse_command_line(kTool, {"--xyzzyplugh"}).errors[0].hint.empty());
   CHECK(parse_command_line(kTool, {"--zookeeper192.168.30.18:2181"}).errors[0].hint ==
         "a space is missing: --zookeeper 192.168.30.18:2181");
+  CHECK(parse_command_line(kTool, {"--topic-1000"}).errors[0].hint == "a space is missing: --topic -1000");
+  for (const char* longer_name : {"--topic-pattern", "--topic_pattern", "--topic.pattern"})
+    CHECK(parse_command_line(kTool, {longer_name}).errors[0].hint.empty());
 }
 
 TEST_CASE("options from before Kafka 2.0 get a hint to use --bootstrap-server") {
