@@ -120,9 +120,9 @@ std::optional<schema::DecodedRecord> RecordSchemas::decode(const admin::Record& 
     }
     part.error->message =
         part.error->missing->text() + ": " +
-        (outage_ ? outage_->reason
+        (outage_ ? outage_->message
                  : fmt::format("not requested, because {} other schemas were not found", catalog_.failure_count()));
-    part.error->may_exist = outage_ ? outage_->may_exist() : &part == &decoded.value;
+    part.error->may_exist = outage_ ? schema_may_exist(*outage_) : &part == &decoded.value;
     return false;
   };
   // Binary keys are common, and must not use up the fetches that the values need.
@@ -143,7 +143,7 @@ std::optional<Fallible<schema::ChosenSchema>> RecordSchemas::choose(const schema
 Task<void> RecordSchemas::fetch(SchemaStore& store) {
   if (!missing_) co_return;
   const schema::SchemaKey key = *std::exchange(missing_, std::nullopt);
-  if (outage_) co_return catalog_.add_failure(key, outage_->reason, outage_->may_exist());
+  if (outage_) co_return catalog_.add_failure(key, outage_->message, schema_may_exist(*outage_));
   const int64_t started_ms = wall_ms();
   auto fetched = co_await store.get(key);
   // The wait does not age the catalog. With a slow registry, it would expire before it reached kSchemaFailuresMax.
@@ -152,9 +152,9 @@ Task<void> RecordSchemas::fetch(SchemaStore& store) {
     bytes_ += fetched->bytes();
     co_return catalog_.add(key, std::move(*fetched));
   }
-  using enum SchemaFailure::Kind;
-  if (fetched.error().kind == kNoSource || fetched.error().kind == kOutage) outage_ = fetched.error();
-  catalog_.add_failure(key, fetched.error().reason, fetched.error().may_exist());
+  if (fetched.error().code == Errc::kInvalidArgument || fetched.error().code == Errc::kUnavailable)
+    outage_ = fetched.error();
+  catalog_.add_failure(key, fetched.error().message, schema_may_exist(fetched.error()));
 }
 
 }  // namespace kz::cmd

@@ -39,7 +39,7 @@ class RecordSchemas {
  private:
   schema::SchemaCatalog catalog_;
   std::optional<schema::SchemaKey> missing_;
-  std::optional<SchemaFailure> outage_;  // while it is set, no request is sent
+  std::optional<Failure> outage_;  // while it is set, no request is sent
   int64_t expiry_ms_ = 0;
   size_t bytes_ = 0;
   bool repeating_ = false;  // the last call of decode() lacked a schema

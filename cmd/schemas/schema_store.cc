@@ -21,26 +21,26 @@ constexpr size_t kSchemaRecordBytesMax = size_t{4} << 20;
 constexpr Duration kKnownLifetime = ms(10'000), kRebuildInterval = ms(300'000);
 constexpr size_t kRegistryResponseBytesMax = size_t{8} << 20;
 
-std::unexpected<SchemaFailure> schema_failure(std::string reason, SchemaFailure::Kind kind = {}) {
-  return std::unexpected(SchemaFailure{kind, std::move(reason)});
+std::unexpected<Failure> schema_failure(std::string reason, Errc code = Errc::kNotFound) {
+  return failure(std::move(reason), "", code);
 }
 
-std::unexpected<SchemaFailure> not_in_topic() { return schema_failure("not found in the topic _schemas"); }
+std::unexpected<Failure> not_in_topic() { return schema_failure("not found in the topic _schemas"); }
 
-Fetched<std::vector<schema::Json>> parse_list(std::string_view body) {
+Fallible<std::vector<schema::Json>> parse_list(std::string_view body) {
   auto json = schema::Json::parse(body);
   if (json && json->is(schema::Json::Kind::kArray)) return std::move(json->items);
-  return schema_failure("invalid response of the registry: expected a JSON array", SchemaFailure::Kind::kRejected);
+  return schema_failure("invalid response of the registry: expected a JSON array", Errc::kRejected);
 }
 
 }  // namespace
 
-Task<Fetched<std::string>> SchemaStore::request(std::string path) {
+Task<Fallible<std::string>> SchemaStore::request(std::string path) {
   // Escaping does not keep a server from resolving such a segment.
   if (path.contains("/./") || path.contains("/../")) co_return schema_failure("a registry has no such subject");
   const std::vector<SchemaRegistry>& registries = options_.registries;
   std::string reasons;
-  auto kind = SchemaFailure::Kind::kOutage;
+  auto kind = Errc::kUnavailable;
   for (size_t tried = 0, first = preferred_; tried < registries.size(); ++tried) {
     const size_t index = (first + tried) % registries.size();
     Future<Fallible<std::string>> response;
@@ -54,7 +54,7 @@ Task<Fetched<std::string>> SchemaStore::request(std::string path) {
       if (body) co_return std::move(*body);
       co_return schema_failure(registries[index].failure_text(body.error()));
     }
-    if (!SchemaRegistry::is_outage(body.error())) kind = SchemaFailure::Kind::kRejected;
+    if (!SchemaRegistry::is_outage(body.error())) kind = Errc::kRejected;
     append_separated(reasons, "; ", registries[index].failure_text(body.error()));
   }
   co_return schema_failure(std::move(reasons), kind);
@@ -107,36 +107,36 @@ Task<admin::AdminResult<std::shared_ptr<SchemaStore::Known>>> SchemaStore::apply
   co_return known;
 }
 
-Task<Fetched<std::shared_ptr<SchemaStore::Known>>> SchemaStore::read_topic() {
+Task<Fallible<std::shared_ptr<SchemaStore::Known>>> SchemaStore::read_topic() {
   const auto known = co_await apply_new_records();
   if (known) co_return *known;
   if (known.error().code == admin::AdminErrc::kNotFound)
-    co_return schema_failure("there is no topic _schemas; " + options_.remedy, SchemaFailure::Kind::kNoSource);
+    co_return schema_failure("there is no topic _schemas; " + options_.remedy, Errc::kInvalidArgument);
   co_return schema_failure("cannot read the topic _schemas: " + known.error().message + "; " + options_.remedy,
-                           SchemaFailure::Kind::kOutage);
+                           Errc::kUnavailable);
 }
 
-Task<Fetched<schema::RegisteredSchema>> SchemaStore::get(schema::SchemaKey key) {
+Task<Fallible<schema::RegisteredSchema>> SchemaStore::get(schema::SchemaKey key) {
   const bool is_latest = key == schema::SchemaKey::version(key.name, schema::SchemaKey::kLatest);
   const auto kept = [&] { return is_latest ? nullptr : known_->catalog.find(key); };
   if (kept() != nullptr && reactor_.now().mono < known_->expiry[key]) co_return *kept();
-  Fetched<schema::RegisteredSchema> fetched;
+  Fallible<schema::RegisteredSchema> fetched;
   if (reactor_.now().mono < outage_end_) {
     fetched = std::unexpected(outage_);
   } else {
     fetched = co_await fetch(key);
     if (fetched) known_->expiry[key] = reactor_.now().mono + kKnownLifetime;
-    if (!fetched && fetched.error().kind == SchemaFailure::Kind::kOutage) {
+    if (!fetched && fetched.error().code == Errc::kUnavailable) {
       outage_ = fetched.error();
       outage_end_ = reactor_.now().mono + kKnownLifetime;
     }
   }
   // Records stay readable during an outage.
-  if (!fetched && fetched.error().may_exist() && kept() != nullptr) co_return *kept();
+  if (!fetched && schema_may_exist(fetched.error()) && kept() != nullptr) co_return *kept();
   co_return std::move(fetched);
 }
 
-Task<Fetched<schema::RegisteredSchema>> SchemaStore::fetch(schema::SchemaKey key) {
+Task<Fallible<schema::RegisteredSchema>> SchemaStore::fetch(schema::SchemaKey key) {
   if (options_.registries.empty()) {
     KZ_CO_TRY(const auto known, co_await read_topic());
     const schema::RegisteredSchema* found = known->catalog.find(key);
@@ -152,7 +152,7 @@ Task<Fetched<schema::RegisteredSchema>> SchemaStore::fetch(schema::SchemaKey key
   co_return std::move(*parsed);
 }
 
-Task<Fetched<std::vector<std::string>>> SchemaStore::subjects() {
+Task<Fallible<std::vector<std::string>>> SchemaStore::subjects() {
   std::vector<std::string> names;
   if (options_.registries.empty()) {
     KZ_CO_TRY(const auto known, co_await read_topic());
@@ -166,7 +166,7 @@ Task<Fetched<std::vector<std::string>>> SchemaStore::subjects() {
   co_return std::move(names);
 }
 
-Task<Fetched<std::vector<int32_t>>> SchemaStore::versions(std::string subject) {
+Task<Fallible<std::vector<int32_t>>> SchemaStore::versions(std::string subject) {
   std::vector<int32_t> numbers;
   if (options_.registries.empty()) {
     KZ_CO_TRY(const auto known, co_await read_topic());

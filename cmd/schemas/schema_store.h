@@ -16,22 +16,14 @@
 
 namespace kz::cmd {
 
-// Not a Failure, because callers cache or retry a lookup depending on its kind.
-struct SchemaFailure {
-  enum class Kind : uint8_t {
-    kSchema,    // this schema or subject is unknown or invalid
-    kNoSource,  // there is neither a URL nor the topic
-    kRejected,  // the registry responded to this request with an error
-    kOutage,    // the registry or the topic cannot be read at all
-  };
-  Kind kind = Kind::kSchema;
-  std::string reason{};
-
-  bool may_exist() const { return kind == Kind::kRejected || kind == Kind::kOutage; }
-};
-
-template <class T>
-using Fetched = std::expected<T, SchemaFailure>;
+// The code of a failed lookup decides whether callers cache or retry it:
+//   kNotFound         this schema or subject is unknown or invalid
+//   kInvalidArgument  there is neither a URL nor the topic
+//   kRejected         the registry responded to this request with an error
+//   kUnavailable      the registry or the topic cannot be read at all
+inline bool schema_may_exist(const Failure& why) {
+  return why.code == Errc::kRejected || why.code == Errc::kUnavailable;
+}
 
 class SchemaStore {
  public:
@@ -44,10 +36,10 @@ class SchemaStore {
   SchemaStore(net::Reactor& reactor, admin::Client& client, Options options)
       : reactor_(reactor), client_(client), options_(std::move(options)) {}
 
-  Task<Fetched<schema::RegisteredSchema>> get(schema::SchemaKey key);
+  Task<Fallible<schema::RegisteredSchema>> get(schema::SchemaKey key);
   // These are sorted, and leave out what has been deleted.
-  Task<Fetched<std::vector<std::string>>> subjects();
-  Task<Fetched<std::vector<int32_t>>> versions(std::string subject);
+  Task<Fallible<std::vector<std::string>>> subjects();
+  Task<Fallible<std::vector<int32_t>>> versions(std::string subject);
 
  private:
   struct Known {
@@ -59,16 +51,16 @@ class SchemaStore {
     kafka::Uuid topic_id{};
     Offset next_offset = 0;
   };
-  Task<Fetched<schema::RegisteredSchema>> fetch(schema::SchemaKey key);
-  Task<Fetched<std::string>> request(std::string path);
+  Task<Fallible<schema::RegisteredSchema>> fetch(schema::SchemaKey key);
+  Task<Fallible<std::string>> request(std::string path);
   // Reads the records that were added to the topic since the last call.
-  Task<Fetched<std::shared_ptr<Known>>> read_topic();
+  Task<Fallible<std::shared_ptr<Known>>> read_topic();
   Task<admin::AdminResult<std::shared_ptr<Known>>> apply_new_records();
 
   net::Reactor& reactor_;
   admin::Client& client_;
   const Options options_;
-  SchemaFailure outage_;  // get() sends no request before outage_end_
+  Failure outage_;  // get() sends no request before outage_end_
   TimePoint outage_end_;
   size_t preferred_ = 0;  // the registry that responded last
   std::shared_ptr<Known> known_ = std::make_shared<Known>();

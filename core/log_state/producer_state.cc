@@ -141,21 +141,20 @@ std::optional<ProducerBatch> ProducerStateTable::oldest_batch_after(const Produc
   return earliest;
 }
 
-std::optional<ProducerRejection> ProducerStateTable::check(const ProducerBatchInfo& batch, AppendOrigin origin,
-                                                           std::string_view topic_partition) const {
+std::optional<kafka::ApiError> ProducerStateTable::check(const ProducerBatchInfo& batch, AppendOrigin origin,
+                                                         std::string_view topic_partition) const {
   if (batch.empty_control) return std::nullopt;
   static const ProducerState kUnknown;
   const ProducerState* known = find(batch.producer_id);
   const ProducerState& s = known != nullptr ? *known : kUnknown;
   if (batch.epoch < s.epoch && origin != AppendOrigin::kReplication)
-    return ProducerRejection{
-        ErrorCode::kInvalidProducerEpoch,
-        fmt::format("Epoch of producer {} at offset {} in {} is {}, which is smaller than the last "
-                    "seen epoch {}",
-                    batch.producer_id, batch.first_offset, topic_partition, batch.epoch, s.epoch)};
+    return kafka::ApiError{ErrorCode::kInvalidProducerEpoch,
+                           fmt::format("Epoch of producer {} at offset {} in {} is {}, which is smaller than the last "
+                                       "seen epoch {}",
+                                       batch.producer_id, batch.first_offset, topic_partition, batch.epoch, s.epoch)};
   if (batch.marker) {
     if (s.coordinator_epoch > batch.marker->coordinator_epoch && origin != AppendOrigin::kReplication)
-      return ProducerRejection{
+      return kafka::ApiError{
           ErrorCode::kTransactionCoordinatorFenced,
           fmt::format("Invalid coordinator epoch for producerId {} at offset {} in partition {}: {} (zombie), {} "
                       "(current)",
@@ -166,7 +165,7 @@ std::optional<ProducerRejection> ProducerStateTable::check(const ProducerBatchIn
   if (origin == AppendOrigin::kClient) {
     if (batch.epoch != s.epoch) {
       if (batch.first_sequence != 0 && s.epoch != kafka::kNoProducerEpoch)
-        return ProducerRejection{
+        return kafka::ApiError{
             ErrorCode::kOutOfOrderSequenceNumber,
             fmt::format("Invalid sequence number for new epoch of producer {} at offset {} in partition {}: {} "
                         "(request epoch), {} (seq. number), {} (current producer epoch)",
@@ -177,7 +176,7 @@ std::optional<ProducerRejection> ProducerStateTable::check(const ProducerBatchIn
       const bool next =
           batch.first_sequence == static_cast<int64_t>(last) + 1 || (batch.first_sequence == 0 && last == INT32_MAX);
       if (!next)
-        return ProducerRejection{
+        return kafka::ApiError{
             ErrorCode::kOutOfOrderSequenceNumber,
             fmt::format("Out of order sequence number for producer {} at offset {} in partition {}: {} (incoming seq. "
                         "number), {} (current end sequence number)",
@@ -185,9 +184,9 @@ std::optional<ProducerRejection> ProducerStateTable::check(const ProducerBatchIn
     }
   }
   if (s.current_txn_first_offset >= 0 && !batch.transactional)
-    return ProducerRejection{ErrorCode::kInvalidTxnState,
-                             fmt::format("Expected transactional write from producer {} at offset {} in partition {}",
-                                         batch.producer_id, batch.first_offset, topic_partition)};
+    return kafka::ApiError{ErrorCode::kInvalidTxnState,
+                           fmt::format("Expected transactional write from producer {} at offset {} in partition {}",
+                                       batch.producer_id, batch.first_offset, topic_partition)};
   return std::nullopt;
 }
 

@@ -18,6 +18,7 @@
 
 #include "core/base/result.h"
 #include "core/bytes/reader.h"
+#include "core/kafka/api_error.h"
 #include "core/kafka/record/batch.h"
 #include "core/kafka/record/control.h"
 #include "core/ports/log.h"
@@ -85,11 +86,6 @@ struct LastRecord {
 };
 using LastRecords = boost::unordered_flat_map<int64_t, LastRecord>;  // by producer id
 
-struct ProducerRejection {
-  kafka::ErrorCode code;
-  std::string message;
-};
-
 // Iterates over the producers in a snapshot. Borrows the bytes.
 class SnapshotReader {
  public:
@@ -131,8 +127,8 @@ class ProducerStateTable {
   // duplicate before that batch.
   std::optional<ProducerBatch> oldest_batch_after(const ProducerBatchInfo& batch) const;
   // Returns the reason to reject the batch, if any. Epoch checks are skipped for replicated batches.
-  std::optional<ProducerRejection> check(const ProducerBatchInfo& batch, AppendOrigin origin,
-                                         std::string_view topic_partition) const;
+  std::optional<kafka::ApiError> check(const ProducerBatchInfo& batch, AppendOrigin origin,
+                                       std::string_view topic_partition) const;
   // Returns the producer's transaction state, without a guard.
   ProducerTxnState txn_state(int64_t producer_id, int16_t epoch) const;
   // Whether the producer may have a marker at or after `offset`, which must be an end offset that this table has had.

@@ -23,7 +23,7 @@ std::string consumer_protocol_obstacle(const KafkaConfig& config) {
   return config.protocol_version < 305 ? "inter.broker.protocol.version is below 3.5" : "";
 }
 
-ConsumerProtocolGate::Rejection consumer_protocol_rejection(const std::string& reason) {
+kafka::ApiError consumer_protocol_rejection(const std::string& reason) {
   return {kafka::ErrorCode::kUnsupportedVersion,
           fmt::format("The consumer group protocol is not available: {}. Use group.protocol=classic.", reason)};
 }
@@ -45,7 +45,7 @@ ConsumerProtocolGate::ConsumerProtocolGate(const KafkaConfig& config, const Repl
       zk_(zk),
       executor_(executor),
       log_("kafka.coordinator.group.GroupCoordinator", fmt::format("GroupCoordinator {}", replicas.self())),
-      rejection_(supported() ? Rejection{kafka::ErrorCode::kCoordinatorNotAvailable, ""}
+      rejection_(supported() ? kafka::ApiError{kafka::ErrorCode::kCoordinatorNotAvailable, ""}
                              : consumer_protocol_rejection(own_reason_)) {
   zk_.add_listener(this);
 }
@@ -134,18 +134,19 @@ void ConsumerProtocolGate::decide() {
   std::erase_if(unsupported_,
                 [&](BrokerId id) { return !registered_.contains(id) && !replicates_offsets_topic(*image, id); });
 
-  std::optional<Rejection> next;
+  std::optional<kafka::ApiError> next;
   if (!unsupported_.empty()) {
     next = consumer_protocol_rejection(
         fmt::format("broker {} is not kz, or does not offer the protocol", *unsupported_.begin()));
   }
 
-  const std::optional<Rejection> before = rejection_.with([&](auto& current) { return std::exchange(current, next); });
+  const std::optional<kafka::ApiError> before =
+      rejection_.with([&](auto& current) { return std::exchange(current, next); });
   if (next && (!before || before->message != next->message)) log_.info("{}", next->message);
   if (!next && before && !before->message.empty()) log_.info("The consumer group protocol is now available");
 }
 
-void ConsumerProtocolGate::report(const Rejection& rejected, const std::string& client, TimePoint now) {
+void ConsumerProtocolGate::report(const kafka::ApiError& rejected, const std::string& client, TimePoint now) {
   if (rejected.code != kafka::ErrorCode::kUnsupportedVersion) return;
   const bool due = next_report_.with([&](TimePoint& next) {
     if (now < next) return false;

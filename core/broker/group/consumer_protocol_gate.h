@@ -16,6 +16,7 @@
 #include "core/broker/config_types.h"
 #include "core/broker/replica/replica_manager.h"
 #include "core/broker/zk/zk_port.h"
+#include "core/kafka/api_error.h"
 #include "core/kafka/error.h"
 
 namespace kz::broker {
@@ -33,17 +34,13 @@ class ConsumerProtocolGate : private ZkPort::Listener {
   // Call it after each UpdateMetadata request.
   void on_metadata();
 
-  struct Rejection {
-    kafka::ErrorCode code;
-    std::string message;
-  };
   // Returns nullopt if the protocol is offered. Clients treat UNSUPPORTED_VERSION as fatal, so the code is
   // COORDINATOR_NOT_AVAILABLE until the registrations have been read. Thread-safe.
-  std::optional<Rejection> rejection() const {
+  std::optional<kafka::ApiError> rejection() const {
     return rejection_.with([](const auto& current) { return current; });
   }
   // Logs that a heartbeat was rejected, at most once a minute. Thread-safe.
-  void report(const Rejection& rejected, const std::string& client, TimePoint now);
+  void report(const kafka::ApiError& rejected, const std::string& client, TimePoint now);
 
  private:
   void on_watch(ZkWatch what, const std::string& path) override;
@@ -65,7 +62,7 @@ class ConsumerProtocolGate : private ZkPort::Listener {
   TimerId retry_timer_ = 0;
   std::set<BrokerId> registered_;
   std::set<BrokerId> unsupported_;  // their last registration lacked the protocol
-  Guarded<std::optional<Rejection>> rejection_;
+  Guarded<std::optional<kafka::ApiError>> rejection_;
   Guarded<TimePoint> next_report_{TimePoint{INT64_MIN}};
   Lifetime lifetime_;
 };

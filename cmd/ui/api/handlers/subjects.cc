@@ -5,11 +5,10 @@
 namespace kz::cmd::ui {
 namespace {
 
-std::unexpected<ApiError> schema_error(const std::string& subject, const SchemaFailure& failure) {
-  using enum SchemaFailure::Kind;
-  if (failure.kind == kSchema) return api_failure(ApiErrc::kNotFound, subject + ": " + failure.reason);
-  return api_failure(failure.kind == kNoSource ? ApiErrc::kUnsupported : ApiErrc::kRejected,
-                     "The schemas are unavailable: " + failure.reason);
+std::unexpected<ApiError> schema_error(const std::string& subject, const Failure& failure) {
+  if (failure.code == Errc::kNotFound) return api_failure(ApiErrc::kNotFound, subject + ": " + failure.message);
+  return api_failure(failure.code == Errc::kInvalidArgument ? ApiErrc::kUnsupported : ApiErrc::kRejected,
+                     "The schemas are unavailable: " + failure.message);
 }
 
 // A registry also responds while the brokers are down.
