@@ -95,8 +95,7 @@ Fallible<void> check_zookeeper_setting(const std::string& key, const std::string
   source.text = properties_text({{key, value}});
   const auto parsed = zk::parse_zoo_config(source);
   if (parsed || parsed.error().whole_file) return {};
-  const std::string& message = parsed.error().message;
-  return failure(message.substr(message.find(' ') + 1, message.find('\n') - message.find(' ') - 1));
+  return failure(parsed.error().message);
 }
 
 }  // namespace

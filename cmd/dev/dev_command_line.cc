@@ -20,13 +20,9 @@ Fallible<void> check_key_is_known(const config::ConfigMap& setting) {
   alone.add("", config::ConfigMap{{"zookeeper.connect", "localhost"}});
   alone.add("--override", setting);
   const auto loaded = config::load_config(alone);
-  if (!loaded) return {};  // the broker judges the value, together with the other settings
-
-  constexpr std::string_view kIgnored = " and is ignored";
-  for (std::string mistake : loaded->mistakes) {
-    if (mistake.contains("is not a known key")) return failure(mistake.erase(mistake.rfind(kIgnored), kIgnored.size()));
-  }
-  return {};
+  if (!loaded || loaded->unknown_keys.empty()) return {};  // the broker judges the value, with the other settings
+  const auto& [key, meant] = *loaded->unknown_keys.begin();
+  return failure(key + " (--override) is not a known key", meant.empty() ? "" : "did you mean " + meant + "?");
 }
 
 Fallible<config::ServerProperties> read_config(const std::string& file, const std::vector<std::string>& overrides) {

@@ -109,8 +109,8 @@ void warn_of_super_user_commas(const ServerProperties& properties, LoadedConfig&
   loaded.mistakes.push_back(loaded.warnings.back());
 }
 
-std::vector<std::string> warnings_of(const ServerProperties& properties, std::vector<std::string>& mistakes) {
-  std::vector<std::string> out;
+void warn_of_unused_keys(const ServerProperties& properties, LoadedConfig& loaded) {
+  std::vector<std::string>&out = loaded.warnings, &mistakes = loaded.mistakes;
   std::map<std::string_view, std::string> without_effect;  // by reason
   const auto note_without_effect = [&](std::string_view why, const std::string& name) {
     append_separated(without_effect[why], ", ", name);
@@ -164,14 +164,13 @@ std::vector<std::string> warnings_of(const ServerProperties& properties, std::ve
     } else {
       std::vector<std::string> names;
       for (const ConfigKey& known : broker_config_keys()) names.emplace_back(known.name);
-      const std::string meant = similar_key(name, names);
+      const std::string& meant = loaded.unknown_keys[name] = similar_key(name, names);
       out.push_back(name + location_of(properties, name) + " is not a known key and is ignored" +
                     (meant.empty() ? "" : "; did you mean " + meant + "?"));
       mistakes.push_back(out.back());
     }
   }
   for (const auto& [why, names] : without_effect) out.push_back("No effect, " + std::string(why) + ": " + names);
-  return out;
 }
 
 }  // namespace
@@ -244,7 +243,7 @@ std::expected<LoadedConfig, ConfigProblem> load_config(const ServerProperties& p
   }
   if (const auto plugin = unsupported_plugin(*config)) return reject(plugin->first, plugin->second);
   LoadedConfig loaded{std::move(*config), {}, {}};
-  loaded.warnings = warnings_of(properties, loaded.mistakes);
+  warn_of_unused_keys(properties, loaded);
   warn_of_overridden_keys(properties, loaded.warnings);
   warn_of_super_user_commas(properties, loaded);
   return loaded;

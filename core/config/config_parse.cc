@@ -207,6 +207,10 @@ std::string ConfigProblem::to_string() const {
   return out + message;
 }
 
+std::string ConfigProblem::with_key(const std::string& name) const {
+  return message.contains(name) ? message : name + ": " + message;
+}
+
 int32_t parse_protocol_version(std::string_view text) {
   // last_step is the release's highest IV number: "2.8" has 2.8-IV0 and 2.8-IV1. It is -1 for releases without any.
   struct Release {

@@ -127,7 +127,7 @@ void store_config_value(std::optional<T>& to, const ConfigValue& value) {
 // A configuration error with its location.
 // Not a Failure, because callers branch on the kind and the key.
 struct ConfigProblem {
-  enum class Kind : uint8_t { kInvalidValue, kUnknownKey, kConflict, kOther };
+  enum class Kind : uint8_t { kInvalidValue, kUnknownKey, kConflict, kSeveralNodes, kOther };
 
   std::string file;
   int line = 0;  // 0 = not from a file
@@ -137,6 +137,8 @@ struct ConfigProblem {
   Kind kind = Kind::kOther;
   std::vector<std::string> related_keys{};  // for kConflict: the keys whose values the failed check compares
   std::string to_string() const;            // FILE:LINE: KEY=VALUE: MESSAGE
+  // Returns "NAME: MESSAGE", or only the message if it mentions that key.
+  std::string with_key(const std::string& name) const;
 };
 
 using ConfigMap = std::map<std::string, std::string>;

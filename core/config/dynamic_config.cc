@@ -258,8 +258,7 @@ Fallible<void> BrokerConfigs::check_consistency(bool per_broker, const ConfigMap
   for (const auto& [key, problem] : changed->state_.with([](const State& s) { return s.conflicts; })) {
     const bool set_now = properties.contains(key) && (!stored.contains(key) || stored.at(key) != properties.at(key));
     if (!set_now && before.contains(key)) continue;
-    // Names the key, unless the message already does.
-    return failure(problem.message.contains(key) ? problem.message : key + ": " + problem.message);
+    return failure(problem.with_key(key));
   }
   return {};
 }

@@ -41,6 +41,7 @@ struct LoadedConfig {
   KafkaConfig config;
   std::vector<std::string> warnings;  // one line each, about unknown, removed and unimplemented keys
   std::vector<std::string> mistakes;  // those of the warnings that point to a probable mistake in the file
+  std::map<std::string, std::string> unknown_keys{};  // each with the known key that is most similar, or ""
 };
 // Parses and validates the whole configuration. zookeeper.connect is required.
 std::expected<LoadedConfig, ConfigProblem> load_config(const ServerProperties& properties);

@@ -110,6 +110,12 @@ class KraftTranslator {
     return std::unexpected(std::move(problem));
   }
 
+  std::unexpected<ConfigProblem> reject_several_nodes(const std::string& key, const std::string& message) const {
+    auto problem = reject(key, fmt::format("{}: {}", message, kSeveralNodesRemedy));
+    problem.error().kind = ConfigProblem::Kind::kSeveralNodes;
+    return problem;
+  }
+
   Step check_roles() const {
     const std::vector<std::string> list = comma_list(value(kRolesKey));
     const std::set<std::string> roles(list.begin(), list.end());
@@ -119,7 +125,7 @@ class KraftTranslator {
       }
     }
     if (roles.size() == 2) return {};
-    return reject(kRolesKey, fmt::format("the node must have both roles, broker,controller: {}", kSeveralNodesRemedy));
+    return reject_several_nodes(kRolesKey, "the node must have both roles, broker,controller");
   }
 
   Step read_id() {
@@ -176,14 +182,14 @@ class KraftTranslator {
     const std::vector<std::string> voters = comma_list(value(kVotersKey));
     const std::vector<std::string> servers = comma_list(value(kQuorumBootstrapKey));
     if (voters.size() > 1 || servers.size() > 1) {
-      return reject(voters.size() > 1 ? kVotersKey : kQuorumBootstrapKey,
-                    fmt::format("the quorum has {} controllers: {}", std::max(voters.size(), servers.size()),
-                                kSeveralNodesRemedy));
+      return reject_several_nodes(
+          voters.size() > 1 ? kVotersKey : kQuorumBootstrapKey,
+          fmt::format("the quorum has {} controllers", std::max(voters.size(), servers.size())));
     }
     node_.has_static_voter = !voters.empty();
     if (node_.has_static_voter && !voters.front().starts_with(fmt::format("{}@", node_.id))) {
-      return reject(kVotersKey, fmt::format("the voter must be this node, written as {}@HOST:PORT: {}", node_.id,
-                                            kSeveralNodesRemedy));
+      return reject_several_nodes(kVotersKey,
+                                  fmt::format("the voter must be this node, written as {}@HOST:PORT", node_.id));
     }
     node_.is_own_quorum = node_.has_static_voter || (!servers.empty() && is_own_controller(servers.front()));
     return {};

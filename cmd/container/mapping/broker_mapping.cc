@@ -157,7 +157,8 @@ void check_single_node(Mapper& mapper, const Settings& config) {
   config::ServerProperties properties;
   for (const auto& [key, setting] : config) properties.values[key] = setting.value;
   const auto node = config::translate_kraft_config(properties);
-  if (node || !node.error().message.ends_with(config::kSeveralNodesRemedy)) return;  // the start reports other problems
+  // The start reports other problems.
+  if (node || node.error().kind != config::ConfigProblem::Kind::kSeveralNodes) return;
   const std::string& key = node.error().key;
   mapper.reject("{}={} ({}): kz runs a KRaft configuration only as a single node that is broker and controller", key,
                 value_of(config, key), config.at(key).source);

@@ -103,10 +103,8 @@ void check_broker_config(const ClusterSpec& spec, const HostSpec& host, cmd::Fin
   std::erase_if(properties.values, [](const auto& entry) { return entry.first.starts_with("config.providers"); });
   const auto loaded = config::load_config(properties);
   if (!loaded) {
-    const config::ConfigProblem& problem = loaded.error();
-    const std::string key = problem.key.empty() || problem.message.contains(problem.key) ? "" : problem.key + ": ";
     out.push_back({variables > 0 ? cmd::Level::kWarning : cmd::Level::kProblem, host.name,
-                   "the broker rejects its configuration: " + key + problem.message,
+                   "the broker rejects its configuration: " + loaded.error().with_key(loaded.error().key),
                    "correct the settings in [kafka]"});
     return;
   }
@@ -119,22 +117,16 @@ void check_broker_config(const ClusterSpec& spec, const HostSpec& host, cmd::Fin
 }
 
 void check_zookeeper_config(const ClusterSpec& spec, const HostSpec& host, cmd::Findings& out) {
-  zk::ConfigSource source;
-  source.file = "zoo.cfg";
+  zk::ConfigSource source;  // without a name, because the line numbers of the rendered file would not help
   source.text = properties_text(server_settings(spec, host, Role::kZooKeeper));
-  // The line numbers of the rendered file would not help.
-  const auto without_location = [](const std::string& message) {
-    return message.starts_with("zoo.cfg:") ? message.substr(message.find(' ') + 1) : message;
-  };
   const auto parsed = zk::parse_zoo_config(source);
   if (!parsed) {
-    out.push_back({cmd::Level::kProblem, host.name,
-                   "ZooKeeper rejects its configuration: " + without_location(parsed.error().message),
+    out.push_back({cmd::Level::kProblem, host.name, "ZooKeeper rejects its configuration: " + parsed.error().message,
                    "correct the settings in [zookeeper]"});
     return;
   }
   for (const std::string& notice : parsed->notices) {
-    out.push_back({cmd::Level::kWarning, host.name, without_location(notice), ""});
+    out.push_back({cmd::Level::kWarning, host.name, notice, ""});
   }
 }
 

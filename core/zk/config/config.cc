@@ -25,7 +25,7 @@
 namespace kz::zk {
 namespace {
 
-// An assignment and its origin, such as "zoo.cfg:7" or a JVM flag.
+// An assignment and its origin, which starts each message about it: "zoo.cfg:7: ", a JVM flag, or nothing.
 struct Assignment {
   std::string key;
   std::string value;
@@ -63,7 +63,7 @@ bool needs_valid_value(const KeyRow& row) {
 }
 
 std::string invalid_value(const Assignment& a, std::string_view why, const KeyRow& row) {
-  return fmt::format("{}: {}={}: {} (allowed: {})", a.where, a.key, a.value, why, allowed_text(row));
+  return fmt::format("{}{}={}: {} (allowed: {})", a.where, a.key, a.value, why, allowed_text(row));
 }
 
 template <class T>
@@ -116,8 +116,8 @@ Fallible<void> apply(ZooConfig& config, const KeyRow& row, const Assignment& a) 
       const bool known = value == "yes" || value == "no";
       const bool on = known ? value == "yes" : kDefaults.*std::get<bool ZooConfig::*>(row.target);
       if (!known) {
-        config.notices.push_back(fmt::format("{}: {}={}: only yes and no are recognized; using {}", a.where, a.key,
-                                             value, on ? "yes" : "no"));
+        config.notices.push_back(
+            fmt::format("{}{}={}: only yes and no are recognized; using {}", a.where, a.key, value, on ? "yes" : "no"));
       }
       store(config, row, on);
       return {};
@@ -176,15 +176,15 @@ void note(ZooConfig& config, const KeyRow& row, const Assignment& a, bool quorum
                         ? "ignored: applies only to an ensemble, and this server is standalone"
                     : row.use == KeyUse::kJava ? row.why
                                                : nullptr;
-  if (why) config.notices.push_back(fmt::format("{}: {}: {}", a.where, a.key, why));
+  if (why) config.notices.push_back(fmt::format("{}{}: {}", a.where, a.key, why));
   if (const std::string warning = misread_boolean(a.key, a.value); !warning.empty())
-    config.notices.push_back(fmt::format("{}: {}", a.where, warning));
+    config.notices.push_back(a.where + warning);
 }
 
 std::vector<Assignment> jvm_assignments(std::string_view flags) {
   std::vector<Assignment> out;
   for (const auto& [key, value] : jvm_properties(split_jvm_options(flags, OptionSyntax::kQuoted))) {
-    out.push_back({key, value, "JVM flag -D" + key});
+    out.push_back({key, value, "JVM flag -D" + key + ": "});
   }
   return out;
 }
@@ -214,7 +214,7 @@ bool grants_access(const std::string& key, const std::string& value) {
 void drop_misspelled_grants(std::vector<Assignment>& flags, std::vector<Assignment>& file,
                             std::vector<std::string>& notices) {
   const auto ignore = [&](const Assignment& a, const std::string& spelling) {
-    notices.push_back(fmt::format("{}: {}: ignored, as in Apache ZooKeeper; write {}", a.where, a.key, spelling));
+    notices.push_back(fmt::format("{}{}: ignored, as in Apache ZooKeeper; write {}", a.where, a.key, spelling));
     return true;
   };
   std::erase_if(flags, [&](const Assignment& a) {
@@ -233,14 +233,12 @@ void drop_misspelled_grants(std::vector<Assignment>& flags, std::vector<Assignme
 }
 
 std::expected<std::vector<Assignment>, ConfigError> file_assignments(const std::string& name, std::string_view text) {
+  const auto where = [&](int64_t line) { return name.empty() ? "" : fmt::format("{}:{}: ", name, line); };
   const auto properties = parse_properties(text);
-  if (!properties) {
-    return std::unexpected(
-        ConfigError{fmt::format("{}:{}: {}", name, properties.error().detail, properties.error().what)});
-  }
+  if (!properties) return std::unexpected(ConfigError{where(properties.error().detail) + properties.error().what});
   std::vector<Assignment> out;
   for (const Property& p : last_assignments(*properties)) {
-    out.push_back({std::string(trim(p.key)), std::string(trim(p.value)), fmt::format("{}:{}", name, p.line)});
+    out.push_back({std::string(trim(p.key)), std::string(trim(p.value)), where(p.line)});
   }
   return out;
 }
@@ -253,7 +251,7 @@ bool quorum_key(std::string_view key) {
 Fallible<void> store_assignment(ZooConfig& config, const Assignment& a) {
   const std::string key = canonical(a.key);
   const auto member = add_quorum_property(config.quorum, key, a.value);
-  if (!member) return failure(fmt::format("{}: {}={}", a.where, a.key, a.value), member.error());
+  if (!member) return failure(fmt::format("{}{}={}", a.where, a.key, a.value), member.error());
   const KeyRow* row = row_of(key);
   const bool validated = !*member && row && row->use != KeyUse::kJava;
   const auto applied = validated ? apply(config, *row, a) : Fallible<void>();
@@ -277,10 +275,10 @@ void store_checking_comment(ZooConfig& config, Assignment a, std::vector<std::st
     const bool free_text =
         row->kind == ValueKind::kText && !quorum_key(a.key) && allowed != kAllowedHost && allowed != kAllowedClassName;
     if (!free_text && needs_valid_value(*row)) {
-      problems.push_back(fmt::format("{}: {}={}: {}", a.where, a.key, a.value, kTrailingCommentMessage));
+      problems.push_back(fmt::format("{}{}={}: {}", a.where, a.key, a.value, kTrailingCommentMessage));
       a.value = std::string(comment->value);
     } else if (comment->after_space) {  // omit the value, which may be a password
-      config.notices.push_back(fmt::format("{}: {}: {}", a.where, a.key, kTrailingCommentMessage));
+      config.notices.push_back(fmt::format("{}{}: {}", a.where, a.key, kTrailingCommentMessage));
     }
   }
   if (const auto done = store_assignment(config, a); !done) problems.push_back(done.error().text());
@@ -428,18 +426,18 @@ std::expected<ZooConfig, ConfigError> parse_zoo_config(const ConfigSource& sourc
     for (const Assignment& a : all) {
       if (!quorum_key(a.key)) continue;
       return std::unexpected(
-          ConfigError{fmt::format("{}: parameter: {} must be in a separate dynamic config file", a.where, a.key)});
+          ConfigError{fmt::format("{}parameter: {} must be in a separate dynamic config file", a.where, a.key)});
     }
     KZ_TRY(auto members, file_assignments(source.dynamic_file, source.dynamic_text));
     for (Assignment& a : members) {
       if (a.key == "version") {
-        return std::unexpected(ConfigError{a.where + ": dynamic file shouldn't have version inside"});
+        return std::unexpected(ConfigError{a.where + "dynamic file shouldn't have version inside"});
       }
       if (quorum_key(a.key)) {
         all.push_back(std::move(a));
       } else {
         return std::unexpected(ConfigError{
-            fmt::format("{}: {}: only server, group and weight lines may be in a dynamic file", a.where, a.key)});
+            fmt::format("{}{}: only server, group and weight lines may be in a dynamic file", a.where, a.key)});
       }
     }
   }
@@ -451,8 +449,8 @@ std::expected<ZooConfig, ConfigError> parse_zoo_config(const ConfigSource& sourc
   // The servers cannot be checked until the caller has read the dynamic file.
   const bool unread = dynamic && source.dynamic_file.empty();
   const auto error = [&](const std::string& problem, bool unsupported) {
-    return std::unexpected(ConfigError{
-        .message = fmt::format("{}: {}", source.file, problem), .unsupported = unsupported, .whole_file = true});
+    const std::string where = source.file.empty() ? "" : source.file + ": ";
+    return std::unexpected(ConfigError{.message = where + problem, .unsupported = unsupported, .whole_file = true});
   };
   if (const auto valid = check(config); !valid) return error(valid.error().text(), false);
   if (const auto valid = check_auth_providers(config); !valid) return error(valid.error().text(), true);
@@ -466,7 +464,7 @@ std::expected<ZooConfig, ConfigError> parse_zoo_config(const ConfigSource& sourc
     if (const KeyRow* row = row_of(key)) {
       note(config, *row, a, quorum);
     } else if (key != "version" && is_ascii(key)) {  // config_mistakes() reports the others without quoting them
-      config.notices.push_back(fmt::format("{}: {}: unknown key, ignored", a.where, a.key));
+      config.notices.push_back(fmt::format("{}{}: unknown key, ignored", a.where, a.key));
     }
   }
   // Remove duplicate notices.

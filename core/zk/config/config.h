@@ -217,7 +217,7 @@ struct ConfigError {
 };
 
 struct ConfigSource {
-  std::string file;          // the file name, for messages
+  std::string file;          // the file name, for messages; if it is empty, they have no location
   std::string text;          // the file's content
   std::string jvm_flags;     // -D options, quoted as in JAVA_TOOL_OPTIONS
   std::string dynamic_file;  // name and content of dynamicConfigFile, which the caller reads after a first parse
