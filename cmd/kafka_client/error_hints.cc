@@ -89,16 +89,6 @@ std::string existing_topic_hint(bool marked_for_deletion) {
              : "add --if-not-exists to accept that, or choose another name";
 }
 
-std::string rejection_hint(const client::Rejection& rejection) {
-  if (rejection.message.starts_with("Kerberos: ")) return {};  // the message has the remedy
-  if (rejection.exception.ends_with("IllegalSaslStateException"))
-    return "this listener does not use SASL; use the port of a SASL listener, or remove security.protocol";
-  if (rejection.message.ends_with("mechanism GSSAPI")) return "the broker's log has the reason";
-  return rejection.exception.ends_with("SslAuthenticationException")
-             ? "check security.protocol, ssl.truststore.location and ssl.keystore.location in the client's properties"
-             : "check sasl.mechanism and the credentials in sasl.jaas.config in the client's properties";
-}
-
 std::string release_hint(const admin::AdminError& error) {
   if (error.code != admin::AdminErrc::kUnsupportedApi) return {};
   const admin::ErrorDetails& details = error.details();

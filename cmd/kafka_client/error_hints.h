@@ -16,8 +16,6 @@ std::string error_hint(const admin::AdminError& error);
 std::string mistake_hint(kafka::ErrorCode error);
 // For `kz topics --create` with a name that is taken.
 std::string existing_topic_hint(bool marked_for_deletion);
-// Names the client settings to check after a failed TLS handshake or SASL login.
-std::string rejection_hint(const client::Rejection& rejection);
 // Names the Kafka version that introduced the unsupported API. Returns "" for other errors.
 std::string release_hint(const admin::AdminError& error);
 

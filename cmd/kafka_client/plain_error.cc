@@ -44,23 +44,18 @@ std::string plain_error(std::string_view exception, std::string_view message) {
   return class_name_words(exception) + (message.empty() ? "" : ": ") + std::string(message);
 }
 
-int report_plain_error(const Invocation& invocation, std::string_view exception, std::string_view message,
-                       std::string_view hint_text) {
-  // If the message is only a file name and the hint has that name, the hint alone is the better message.
-  const bool name_only = !message.empty() && message.find(' ') == std::string_view::npos;
-  const bool hint_only =
-      name_only && (hint_text.ends_with(message) || hint_text.contains(" " + std::string(message) + ": "));
-  const std::string text = hint_only ? std::string(hint_text) : plain_error(exception, message);
-  std::fprintf(stderr, "kz %s: %s\n", invocation.command->name, add_target(text, hint_target().options, false).c_str());
-  if (!hint_only && !hint_text.empty()) hint(hint_text);
-  return 1;
+std::string plain_error(const ToolError& e) {
+  if (e.code == ToolErrc::kUnreadableFile) return e.hint;
+  // The outer message only says which client could not be created.
+  const std::string cause = e.code == ToolErrc::kClientCreationFailed ? e.cause() : "";
+  return plain_error(e.exception, cause.empty() ? e.message : cause.substr(0, cause.find('\n')));
 }
 
 int report_plain_error(const Invocation& invocation, const ToolError& e) {
-  // The outer message only says which client could not be created.
-  const std::string cause = e.code == ToolErrc::kClientCreationFailed ? e.cause() : "";
-  return report_plain_error(invocation, e.exception, cause.empty() ? e.message : cause.substr(0, cause.find('\n')),
-                            e.hint);
+  std::fprintf(stderr, "kz %s: %s\n", invocation.command->name,
+               add_target(plain_error(e), hint_target().options, false).c_str());
+  if (e.code != ToolErrc::kUnreadableFile && !e.hint.empty()) hint(e.hint);
+  return 1;
 }
 
 int report(const Invocation& invocation, const ToolError& e) {

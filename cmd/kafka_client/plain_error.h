@@ -11,10 +11,9 @@ namespace kz::cmd {
 // Returns the message without the class names that wrapping exceptions prepend to it. If the message is empty or a
 // single word, the class name is turned into words and prepended: "no such file: x".
 std::string plain_error(std::string_view exception, std::string_view message);
+std::string plain_error(const ToolError& e);
 
 // Prints `kz COMMAND: ` and plain_error() to standard error, followed by the hint. Returns exit status 1.
-int report_plain_error(const Invocation& invocation, std::string_view exception, std::string_view message,
-                       std::string_view hint_text);
 int report_plain_error(const Invocation& invocation, const ToolError& e);
 
 // These print the Java exception under Apache's script names, and a one-line message under `kz COMMAND`.

@@ -6,7 +6,6 @@
 
 #include "cmd/cli/command.h"
 #include "cmd/process/wait_policy.h"
-#include "core/base/error_text.h"
 #include "core/base/guarded.h"
 #include "core/text/copy_mistakes.h"
 #include "core/text/properties.h"
@@ -44,12 +43,7 @@ void report_copy_mistakes(const std::string& path, const std::vector<Property>& 
 
 std::expected<std::map<std::string, std::string>, ToolError> read_properties_file(const std::string& path) {
   auto text = read_once_if_pipe(path);
-  if (!text) {
-    const bool missing = text.error().code == Errc::kNotFound;
-    return std::unexpected(
-        ToolError(missing ? "java.nio.file.NoSuchFileException" : "java.io.IOException", path,
-                  missing ? "there is no file " + path : "cannot read " + path + ": " + error_text(text.error())));
-  }
+  if (!text) return std::unexpected(unreadable_file(path, text.error()));
   auto properties = parse_properties(*text);
   if (!properties) {
     return std::unexpected(ToolError("java.lang.IllegalArgumentException", "Malformed \\uxxxx encoding.",

@@ -7,6 +7,7 @@
 #include "cmd/cli/command.h"
 #include "cmd/kafka_client/error_hints.h"
 #include "core/base/check.h"
+#include "core/base/error_text.h"
 
 namespace kz::cmd {
 namespace {
@@ -66,6 +67,13 @@ ToolError admin_operation(std::string message, std::string hint_text) {
 
 ToolError admin_command_failed(std::string message, std::string hint_text) {
   return {"org.apache.kafka.server.common.AdminCommandFailedException", std::move(message), std::move(hint_text)};
+}
+
+ToolError unreadable_file(const std::string& path, const Error& cause, const char* exception) {
+  const bool missing = cause.code == Errc::kNotFound;
+  return {missing ? "java.nio.file.NoSuchFileException" : exception, path,
+          missing ? "there is no file " + path : "cannot read " + path + ": " + error_text(cause),
+          ToolErrc::kUnreadableFile};
 }
 
 ToolError message_only_error(std::string message, std::string hint_text) {

@@ -16,6 +16,7 @@ enum class ToolErrc : uint8_t {
   kInvalidArgument,
   kInvalidConfig,         // a configuration key is unknown or conflicts with another
   kClientCreationFailed,  // the cause has the actual reason
+  kUnreadableFile,        // the message is only the path, as in Java; the hint is a whole message
   kUnknownFileType,       // the file extension does not identify a format
   kTerse,                 // Apache's tool prints only the message, without a stack trace
 };
@@ -54,6 +55,8 @@ std::string java_class_name(const admin::AdminError& error);
 ToolError illegal_argument(std::string message, std::string hint_text = {});      // IllegalArgumentException
 ToolError admin_operation(std::string message, std::string hint_text = {});       // AdminOperationException
 ToolError admin_command_failed(std::string message, std::string hint_text = {});  // AdminCommandFailedException
+// NoSuchFileException, or `exception` if the file exists.
+ToolError unreadable_file(const std::string& path, const Error& cause, const char* exception = "java.io.IOException");
 // An error that Apache's tool prints without a class name or stack trace. Its code is kTerse.
 ToolError message_only_error(std::string message, std::string hint_text = {});
 // Appends a "Caused by:" line to `error`, which inherits the cause's hint if it has none.

@@ -56,8 +56,8 @@ std::expected<int, ToolError> watch_steps(Tool& tool, const Steps& steps) {
     std::string text = terminal ? tool.out.take() : "";
     if (!result) {
       if (first) return result;
-      const std::string line = "kz " + std::string(tool.invocation.command->name) + ": " +
-                               plain_error(result.error().exception, result.error().message) + " (retrying)\n";
+      const std::string line =
+          "kz " + std::string(tool.invocation.command->name) + ": " + plain_error(result.error()) + " (retrying)\n";
       if (!terminal) std::fputs(line.c_str(), stderr);
       text += escape_controls(line);
     }
@@ -99,7 +99,7 @@ int run_steps(const Invocation& invocation, const Parsed& options, const std::st
   const auto rejection = (*session)->peer_problem().rejection;
   if (rejection) {
     if (invocation.by_own_name()) error.message = rejection->message;
-    error.hint = rejection_hint(*rejection);
+    error.hint = rejection->remedy;
   }
   session->reset();  // so that the client logs nothing after the error
   return end_with_error(invocation, out, tool.format, error, print_error);
@@ -166,7 +166,9 @@ int end_with_error(const Invocation& invocation, Output& out, Format format, con
   }
   if (!uses_apache_error_format(invocation, format)) {
     out.flush();
-    return report_plain_error(invocation, error.exception, error.message, advice);
+    ToolError shown = error;
+    shown.hint = advice;
+    return report_plain_error(invocation, shown);
   }
   const int status = print_error(out, error);
   if (!advice.empty()) hint(advice);

@@ -172,9 +172,7 @@ Fallible<net::TlsConfig> read_https(const std::string& certificate, const std::s
 }
 
 Fallible<void> configure_kafka(const std::map<std::string, std::string>& values, ClusterSettings& out) {
-  const auto problem = [](const ToolError& e) {
-    return failure(e.hint.ends_with(e.message) ? e.hint : plain_error(e.exception, e.message));
-  };
+  const auto problem = [](const ToolError& e) { return failure(plain_error(e)); };
   // Unlike in the tools, names are resolved at each connection attempt, so that the console can start before the
   // cluster.
   const BootstrapList bootstrap = parse_bootstrap(out.bootstrap_servers);

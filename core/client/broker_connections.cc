@@ -417,8 +417,9 @@ void BrokerConnections::handle_connection_loss(Node& n, Error why, std::string f
   if (why.code == Errc::kPermission && !rejection) {
     log_.error("Connection to node {} ({}) failed authentication due to: SSL handshake failed: {}", n.id,
                connector_.peer(n.conn), why.what);
-    rejection = {"org.apache.kafka.common.errors.SslAuthenticationException",
-                 std::string("SSL handshake failed: ") + why.what};
+    rejection = {
+        "org.apache.kafka.common.errors.SslAuthenticationException", std::string("SSL handshake failed: ") + why.what,
+        "check security.protocol, ssl.truststore.location and ssl.keystore.location in the client's properties"};
   }
   // Java logs every attempt, about 70 times per minute. We log only attempts 1, 2, 4, 8 and so on.
   if (config_.warn_unreachable && n.state == State::kConnecting && !rejection && why.code != Errc::kTimeout &&

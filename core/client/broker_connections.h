@@ -49,10 +49,11 @@ struct SendOptions {
 
 class BrokerConnections;
 // A SASL or TLS authentication failure, described as the exception that the Java client throws.
-// Not a Failure, because the tools print Java's class name and choose their hint by it.
+// Not a Failure, because the tools print Java's class name.
 struct Rejection {
   std::string exception;  // full class name
   std::string message;
+  std::string remedy{};  // empty if the message has one
 };
 // Login authenticates a connection (SASL) after version negotiation and before the first request. It sends its requests
 // with SendOptions::login and calls `done` once. The result is the session lifetime in ms, which schedules

@@ -34,8 +34,13 @@ std::map<std::string, std::string> extensions_of(const zk::JaasEntry& login) {
   return out;
 }
 
-std::unexpected<Rejection> rejected(ErrorCode code, std::string message) {
-  return std::unexpected(Rejection{std::string(kafka::error_exception(code)), std::move(message)});
+constexpr const char* kCheckLoginRemedy =
+    "check sasl.mechanism and the credentials in sasl.jaas.config in the client's properties";
+
+std::unexpected<Rejection> rejected(ErrorCode code, std::string message, const char* remedy = kCheckLoginRemedy) {
+  if (code == ErrorCode::kIllegalSaslState)
+    remedy = "this listener does not use SASL; use the port of a SASL listener, or remove security.protocol";
+  return std::unexpected(Rejection{std::string(kafka::error_exception(code)), std::move(message), remedy});
 }
 
 // One authentication in progress. The connection owns it.
@@ -82,7 +87,8 @@ struct Exchange : std::enable_shared_from_this<Exchange> {
   void advance(std::string_view challenge) { gssapi ? gssapi->step(challenge) : on_step(mechanism->step(challenge)); }
 
   void on_step(const sasl::Step& step) {
-    if (step.kind == sasl::Step::Kind::kFailed) return done(rejected(ErrorCode::kSaslAuthenticationFailed, step.why));
+    if (step.kind == sasl::Step::Kind::kFailed)
+      return done(rejected(ErrorCode::kSaslAuthenticationFailed, step.why, gssapi ? "" : kCheckLoginRemedy));
     if (step.kind == sasl::Step::Kind::kDone) return done(lifetime_ms);
     kafka::SaslAuthenticateRequest request;
     request.auth_bytes = Slice::copy_of(step.token);
@@ -97,8 +103,9 @@ struct Exchange : std::enable_shared_from_this<Exchange> {
     if (response.error_code != ErrorCode::kNone) {
       if (gssapi) gssapi->on_rejected();
       const std::string text = response.error_message.value_or("");
-      return done(
-          rejected(response.error_code, text.empty() ? std::string(kafka::error_message(response.error_code)) : text));
+      return done(rejected(response.error_code,
+                           text.empty() ? std::string(kafka::error_message(response.error_code)) : text,
+                           gssapi ? "the broker's log has the reason" : kCheckLoginRemedy));
     }
     lifetime_ms = response.session_lifetime_ms;
     advance(response.auth_bytes.text());

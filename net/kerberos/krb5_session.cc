@@ -14,6 +14,7 @@
 #include "core/base/result.h"
 #include "core/sasl/krb5_conf.h"
 #include "core/text/escape.h"
+#include "core/text/join.h"
 #include "core/text/text.h"
 
 namespace kz::net {
@@ -88,7 +89,7 @@ const char* kerberos_remedy(krb5_error_code code) {
   }
 }
 
-// Returns "; FILE:LINE: ..." if a line of krb5.conf may have caused the error, and otherwise "".
+// Returns "FILE:LINE: ..." if a line of krb5.conf may have caused the error, and otherwise "".
 std::string config_advice(krb5_error_code code) {
   constexpr krb5_error_code kCodes[] = {EINVAL,
                                         PROF_BAD_INTEGER,
@@ -107,7 +108,7 @@ std::string config_advice(krb5_error_code code) {
     std::string text(kConfigBytesMax, '\0');
     text.resize(static_cast<size_t>(std::ifstream(path).read(text.data(), kConfigBytesMax).gcount()));
     const std::string advice = sasl::krb5_conf_advice(text);
-    if (!advice.empty()) return fmt::format("; {}:{}", escape_controls(path), advice);
+    if (!advice.empty()) return fmt::format("{}:{}", escape_controls(path), advice);
   }
   return {};
 }
@@ -124,9 +125,8 @@ KerberosError OwnKeys::explain(KerberosError error) const {
   constexpr krb5_error_code kCodes[] = {KRB5_KT_NOTFOUND,         KRB5_PREAUTH_FAILED,  KRB5KDC_ERR_PREAUTH_FAILED,
                                         KRB5KRB_AP_ERR_BADKEYVER, KRB5KRB_AP_ERR_NOKEY, KRB5KDC_ERR_ETYPE_NOSUPP};
   if (!only_rc4 || std::ranges::count(kCodes, error.code) == 0) return error;
-  if (kerberos_remedy(error.code) != nullptr) error.message.resize(error.message.rfind("; "));
-  error.message +=
-      "; the keytab has only RC4 keys for this principal, and KDCs now use AES: export a keytab with AES keys, and "
+  error.failure.remedy =
+      "the keytab has only RC4 keys for this principal, and KDCs now use AES: export a keytab with AES keys, and "
       "check it with `klist -ke KEYTAB`";
   return error;
 }
@@ -135,8 +135,9 @@ std::unexpected<KerberosError> kerberos_error(std::string_view action, krb5_erro
   std::string message =
       fmt::format("Kerberos: cannot {}: {}", action, escape_controls(reason.substr(0, kReasonBytesMax)));
   std::ranges::replace(message, '\n', ' ');
-  if (const char* remedy = kerberos_remedy(code)) message += std::string("; ") + remedy;
-  return std::unexpected(KerberosError{code, message + config_advice(code)});
+  std::string remedy = kerberos_remedy(code) == nullptr ? "" : kerberos_remedy(code);
+  if (const std::string advice = config_advice(code); !advice.empty()) append_separated(remedy, "; ", advice);
+  return std::unexpected(KerberosError{code, {.message = message, .remedy = remedy}});
 }
 
 void set_krb5_config(const std::string& path, std::string error) {
@@ -149,7 +150,7 @@ void set_krb5_config(const std::string& path, std::string error) {
 KerberosResult<Krb5Session> Krb5Session::open() {
   assert_may_block("krb5.conf");  // keytabs and ticket caches are read through a session too
   if (std::string error = config_error().with([](const std::string& e) { return e; }); !error.empty())
-    return std::unexpected(KerberosError{0, std::move(error)});
+    return std::unexpected(KerberosError{0, {std::move(error)}});
   krb5_context context = nullptr;
   const krb5_error_code code = krb5_init_context(&context);
   Krb5Session session(context);

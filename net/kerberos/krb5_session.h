@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/base/failure.h"
 #include "core/sasl/kerberos_login.h"
 
 namespace kz::net {
@@ -15,7 +16,7 @@ namespace kz::net {
 // Not a Failure, because callers branch on the library's error code.
 struct KerberosError {
   krb5_error_code code = 0;
-  std::string message;  // one line: what failed, the library's reason and a remedy
+  Failure failure;  // what failed, the library's reason and a remedy
 };
 template <class T = void>
 using KerberosResult = std::expected<T, KerberosError>;

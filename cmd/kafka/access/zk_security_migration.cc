@@ -124,7 +124,7 @@ class ZnodeMigration {
 };
 
 int migration_failed(const Invocation& invocation, const ToolError& e) {
-  return report_trace(invocation, {e.exception, e.message, e.hint});
+  return report_trace(invocation, {e.exception, e.message, e.hint, e.code});
 }
 int migration_usage_error(const UsageError& e) {
   return report_trace(caused_by_text({e.exception, e.message, e.hint}, e.cause));
@@ -136,7 +136,7 @@ int run_zk_security_migration(const Invocation& invocation, const Parsed& parsed
   ZkProperties tls;
   if (const std::string file = parsed.get("zk-tls-config-file"); !file.empty()) {
     if (!storage::posix_fs().exists(file))
-      return migration_failed(invocation, {"java.nio.file.NoSuchFileException", file, "there is no file " + file});
+      return migration_failed(invocation, unreadable_file(file, Error{Errc::kNotFound, "", 0}));
     if (auto read = add_kafka_tls_file(file, tls); !read)
       return migration_failed(invocation, illegal_argument(read.error().text()));
   }

@@ -72,11 +72,8 @@ std::vector<T> json_values(const std::vector<UserJson::Value>& items, Get get) {
 std::expected<std::string, ToolError> read_user_file(const std::string& path) {
   auto text = storage::posix_fs().read_file(path);
   if (text) return std::move(*text);
-  const bool missing = text.error().code == Errc::kNotFound;
-  return std::unexpected(
-      caused_by({"java.io.IOException", "Unable to read file " + path},
-                {missing ? "java.nio.file.NoSuchFileException" : "java.nio.file.FileSystemException", path,
-                 missing ? "there is no file " + path : "cannot read " + path + ": " + error_text(text.error())}));
+  return std::unexpected(caused_by({"java.io.IOException", "Unable to read file " + path},
+                                   unreadable_file(path, text.error(), "java.nio.file.FileSystemException")));
 }
 
 UserJson::UserJson(std::string name, std::string text) : name_(std::move(name)), text_(std::move(text)) {}
