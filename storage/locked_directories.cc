@@ -1,10 +1,13 @@
 #include "storage/locked_directories.h"
 
+#include <fcntl.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 
 #include <cerrno>
 
 #include "core/base/assert_may_block.h"
+#include "core/base/file_descriptor.h"
 #include "storage/file_error.h"
 
 namespace kz::storage {
@@ -40,6 +43,15 @@ Status LockedDirectories::check(const std::string& path) const {
     if (differs) return replaced(directory->path, Replaced::kDirectory);
   }
   return {};
+}
+
+bool is_locked(const std::string& file) {
+  const FileDescriptor fd(::open(file.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+  if (!fd) return false;
+  struct flock whole{};
+  whole.l_type = F_WRLCK;
+  return (::fcntl(fd.get(), F_GETLK, &whole) == 0 && whole.l_type != F_UNLCK) ||
+         (::flock(fd.get(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK);
 }
 
 }  // namespace kz::storage

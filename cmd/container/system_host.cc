@@ -1,8 +1,6 @@
 #include "cmd/container/system_host.h"
 
-#include <fcntl.h>
 #include <fmt/format.h>
-#include <sys/file.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -17,8 +15,8 @@
 #include "cmd/container/root_step.h"
 #include "cmd/environment/system_properties.h"
 #include "core/base/error_text.h"
-#include "core/base/file_descriptor.h"
 #include "storage/fs.h"
+#include "storage/locked_directories.h"
 
 namespace kz::cmd::container {
 namespace {
@@ -85,15 +83,7 @@ Storage SystemHost::storage_of(const std::string& path) const {
   return innermost.storage;
 }
 
-bool SystemHost::is_locked(const std::string& path) const {
-  const FileDescriptor fd(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!fd) return false;
-  // Java locks with fcntl, and kz 0.4.0 only with flock.
-  struct flock java_lock{};
-  java_lock.l_type = F_WRLCK;
-  return (::flock(fd.get(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK) ||
-         (::fcntl(fd.get(), F_GETLK, &java_lock) == 0 && java_lock.l_type != F_UNLCK);
-}
+bool SystemHost::is_locked(const std::string& path) const { return storage::is_locked(path); }
 
 Fallible<std::string> SystemHost::output_of(const std::string& command) const {
   FILE* pipe = ::popen(command.c_str(), "re");  // NOLINT(cert-env33-c): the variable holds a shell command

@@ -26,6 +26,7 @@
 #include "storage/kafka/kept_set_aside.h"
 #include "storage/kafka/names.h"
 #include "storage/kafka/set_aside.h"
+#include "storage/locked_directories.h"
 
 namespace kz::cmd {
 namespace {
@@ -36,7 +37,7 @@ LogDirFacts inspect_log_dir(const std::string& path) {
   auto& fs = storage::posix_fs();
   LogDirFacts facts;
   static_cast<DirectoryFacts&>(facts) = inspect_directory(path);
-  facts.in_use = is_locked(path + "/" + storage::kLockName);
+  facts.in_use = storage::is_locked(path + "/" + storage::kLockName);
   for (const std::string& name : fs.list(path).value_or(std::vector<std::string>())) {
     const bool is_log = storage::parse_partition_directory(name).has_value();
     if (!is_log && !storage::parse_kept_directory(name)) continue;
@@ -104,8 +105,7 @@ Done read_registry(const server::BrokerOptions& options, BrokerFileFacts& facts,
     return std::unexpected(ToolError("", "no ZooKeeper server is available"));
   }
   // The session would reach a random one of them.
-  if (servers.size() > 1)
-    facts.unrelated_zookeepers = admin::diagnose_unrelated_zookeepers(query_zookeeper_modes(connect));
+  if (servers.size() > 1) facts.unrelated_zookeepers = admin::diagnose_unrelated_zookeepers(query_zookeeper_modes(connect));
   if (facts.unrelated_zookeepers) return std::unexpected(ToolError("", "the ZooKeeper servers have different data"));
   ZkProperties properties;
   add_kafka_properties(options.properties.values, properties);

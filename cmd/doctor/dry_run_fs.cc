@@ -1,7 +1,6 @@
 #include "cmd/doctor/dry_run_fs.h"
 
 #include <fcntl.h>
-#include <sys/file.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -10,7 +9,7 @@
 #include <mutex>
 #include <set>
 
-#include "core/base/file_descriptor.h"
+#include "storage/locked_directories.h"
 
 namespace kz::cmd {
 namespace {
@@ -228,7 +227,7 @@ class DryRunFs final : public FileSystem {
     KZ_RETURN_IF_ERROR(open(path, exists(path) ? OpenMode::kRead : OpenMode::kCreate));
     std::lock_guard guard(mutex_);
     const bool first = locked_.insert(key_of(path)).second;
-    if (!first || (!ignore_locks_ && is_locked(path))) return fail(Errc::kLocked, "lock file", EWOULDBLOCK);
+    if (!first || (!ignore_locks_ && storage::is_locked(path))) return fail(Errc::kLocked, "lock file", EWOULDBLOCK);
     return std::make_unique<FileLock>();
   }
 
@@ -300,14 +299,5 @@ class DryRunFs final : public FileSystem {
 }  // namespace
 
 std::unique_ptr<FileSystem> make_dry_run_fs(bool ignore_locks) { return std::make_unique<DryRunFs>(ignore_locks); }
-
-bool is_locked(const std::string& file) {
-  const FileDescriptor fd(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!fd) return false;
-  struct flock java{};
-  java.l_type = F_WRLCK;
-  return ::flock(fd.get(), LOCK_SH | LOCK_NB) != 0 ||
-         (::fcntl(fd.get(), F_GETLK, &java) == 0 && java.l_type != F_UNLCK);
-}
 
 }  // namespace kz::cmd

@@ -13,7 +13,4 @@ namespace kz::cmd {
 // holds the lock. Thread-safe. The file system must outlive the files that it opens.
 std::unique_ptr<storage::FileSystem> make_dry_run_fs(bool ignore_locks);
 
-// Whether a process holds this lock file, by flock (kz) or fcntl (Java). False if the file cannot be opened.
-bool is_locked(const std::string& file);
-
 }  // namespace kz::cmd

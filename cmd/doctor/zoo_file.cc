@@ -16,6 +16,7 @@
 #include "core/text/host_port.h"
 #include "core/text/text.h"
 #include "core/zk/monitoring/monitor.h"
+#include "storage/locked_directories.h"
 #include "storage/zk/data_dir.h"
 
 namespace kz::cmd {
@@ -68,7 +69,7 @@ bool apache_zookeeper_runs(const std::string& file) {
 // The server is considered running if both its data directory and its client port are in use.
 void find_running_server(ZooFileFacts& facts) {
   const zk::ZooConfig& c = facts.config;
-  if (!is_locked(c.data_dir + storage::zk::kLockFile) && !apache_zookeeper_runs(facts.file)) return;
+  if (!storage::is_locked(c.data_dir + storage::zk::kLockFile) && !apache_zookeeper_runs(facts.file)) return;
   std::optional<HostPort> address;
   if (c.secure_client_port) address = {c.secure_client_port_address, *c.secure_client_port};
   if (c.client_port) address = {c.client_port_address, *c.client_port};
