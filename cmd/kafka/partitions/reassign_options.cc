@@ -22,6 +22,9 @@ constexpr Option kReassignOptions[] = {
      .own_metavar = "ID,..."},
     {.name = "cancel",
      .help = "Cancel the active reassignments of the partitions in the file. They revert to their original replicas."},
+    {.name = "clear-throttles",
+     .help = "Remove the replication throttles that finished or canceled reassignments have left behind.",
+     .own = true},
     kCommandConfigOption,
     {.name = "disable-rack-aware", .help = "With --generate: ignore the racks of the brokers."},
     {.name = "disallow-replication-factor-change",
@@ -96,6 +99,7 @@ const ActionRule* find_rule(std::string_view action) {
       {"verify", {kFile}, {"preserve-throttles", "output", "watch", "zookeeper"}},
       {"cancel", {kFile}, {"preserve-throttles", "timeout"}},
       {"list", {}, {"output", "watch"}},
+      {"clear-throttles", {}, {"dry-run"}},
   };
   const auto found =
       std::find_if(std::begin(kRules), std::end(kRules), [&](const ActionRule& rule) { return rule.name == action; });
@@ -111,7 +115,7 @@ bool is_one_of(std::string_view name, const OptionNames& names) {
 std::span<const Option> reassign_option_table() { return kReassignOptions; }
 
 ReassignAction reassign_action(const Parsed& parsed) {
-  const std::string action = only_one(parsed, {"generate", "execute", "verify", "cancel", "list"});
+  const std::string action = only_one(parsed, {"generate", "execute", "verify", "cancel", "list", "clear-throttles"});
   const ActionRule* rule = find_rule(action);
   if (rule == nullptr) {
     return {"", "Command must include exactly one action: --generate, --execute, --verify, --cancel, --list"};

@@ -5,6 +5,8 @@
 #include "cmd/process/logging.h"
 #include "cmd/process/wait_policy.h"
 #include "cmd/tool/java_text.h"
+#include "core/admin/partitions/cluster_snapshot.h"
+#include "core/admin/partitions/left_throttles.h"
 #include "core/admin/partitions/reassignment_plan.h"
 #include "core/admin/reassignments.h"
 #include "core/text/join.h"
@@ -119,6 +121,20 @@ class ReassignActions {
     KZ_RETURN_IF_ERROR(move_log_dirs(original_dirs));
     if (options_.has("preserve-throttles")) return 0;
     return status_of(clear_throttles(spec));
+  }
+
+  std::expected<int, ToolError> clear_left_throttles() {
+    KZ_TRY(const auto left, checked(session_.run(admin::find_throttles_to_clear)));
+    if (left.brokers.empty()) {
+      out_.line("No throttles were left behind.");
+      return 0;
+    }
+    std::string what = "the throttles of " + admin::brokers_text({left.brokers.begin(), left.brokers.end()});
+    if (!left.topics.empty()) what += " and of " + join(left.topics, ", ");
+    if (const auto status = tool_.confirm("remove " + what)) return *status;
+    KZ_RETURN_IF_ERROR(checked(session_.run(admin::clear_left_throttles, left)));
+    out_.line("Removed " + what + ".");
+    return 0;
   }
 
   std::expected<int, ToolError> list() {
@@ -253,6 +269,7 @@ int run_reassign(const Invocation& invocation, const Parsed& parsed) {
     if (name == "execute") return reassignments.execute();
     if (name == "verify") return reassignments.verify();
     if (name == "cancel") return reassignments.cancel();
+    if (name == "clear-throttles") return reassignments.clear_left_throttles();
     return reassignments.list();
   };
   return run_caught_tool(invocation, parsed, parsed.get("bootstrap-server"), steps, print_reassign_error);

@@ -13,6 +13,7 @@
 #include "core/admin/client.h"
 #include "core/admin/configs.h"
 #include "core/admin/reassignments.h"
+#include "core/admin/throttles.h"
 #include "core/admin/topics.h"
 #include "core/base/rng.h"
 #include "core/kafka/replica_assignment.h"
@@ -83,14 +84,6 @@ Task<AdminResult<ReassignmentPlan>> plan_reassignment(Client& client, PlanReassi
 std::string factor_changes(const Reassignments& in_progress, const ReplicaMap& proposed, const ReplicaMap& current);
 
 // ---- Throttles (KIP-73) ----
-
-// Broker configs, in bytes per second.
-inline constexpr const char* kLeaderThrottledRate = "leader.replication.throttled.rate";
-inline constexpr const char* kFollowerThrottledRate = "follower.replication.throttled.rate";
-inline constexpr const char* kLogDirThrottledRate = "replica.alter.log.dirs.io.max.bytes.per.second";
-// Topic configs: lists of PARTITION:BROKER, such as "0:1,1:2".
-inline constexpr const char* kLeaderThrottledReplicas = "leader.replication.throttled.replicas";
-inline constexpr const char* kFollowerThrottledReplicas = "follower.replication.throttled.replicas";
 
 // The brokers that have a partition's data, and the brokers that must copy it.
 struct PartitionMove {
