@@ -140,16 +140,14 @@ std::vector<AddressFacts> probe_addresses(const std::vector<HostPort>& addresses
   });
   for (AddressFacts& facts : out) {
     if (facts.connect_error == Errc::kRefused) facts.other_listeners = other_listeners_hint(facts.address);
-    if (!identify || facts.service != PeerService::kUnidentified) continue;
-    // Without a quorum, ZooKeeper closes client connections but still responds to four-letter words.
-    const auto srvr = send_four_letter_word(facts.address.host, facts.address.port, "srvr", {}, kFourLetterTimeoutMs);
-    if (srvr && lacks_quorum(*srvr)) {
-      facts.service = PeerService::kZooKeeperNoQuorum;
-    } else if (srvr && srvr->contains("Mode: ")) {
-      facts.service = PeerService::kZooKeeper;
-      // most TLS servers silently close a connection that does not start with TLS
-    } else if (speaks_tls(facts.address)) {
-      facts.service = PeerService::kTls;
+    if (!identify || (facts.service != PeerService::kUnidentified && facts.service != PeerService::kZooKeeper))
+      continue;
+    // Without a quorum, ZooKeeper closes client connections or is read-only, but still responds to four-letter words.
+    const auto server = query_zookeeper(facts.address.host, facts.address.port, {}, kFourLetterTimeoutMs);
+    if (!server.mode.empty()) {
+      facts.service = server.has_quorum() ? PeerService::kZooKeeper : PeerService::kZooKeeperNoQuorum;
+    } else if (facts.service == PeerService::kUnidentified && speaks_tls(facts.address)) {
+      facts.service = PeerService::kTls;  // most TLS servers silently close a connection that does not start with TLS
     }
   }
   return out;

@@ -16,7 +16,8 @@
 namespace kz::cmd {
 namespace {
 
-constexpr int kSrvrTimeoutMs = 1000;
+constexpr int kSrvrTimeoutMs = 1500;
+constexpr size_t kEnsembleServersMax = 16;  // a broker supplies the list, and each server may take the timeout
 
 // Returns the IP addresses and port of a server.
 std::vector<std::string> endpoints_of(const client::ZkConnectString::Host& server) {
@@ -36,26 +37,19 @@ net::TlsConfig tool_zookeeper_tls() {
 
 }  // namespace
 
-std::vector<admin::ZooKeeperHealth> query_zookeeper_modes(const std::string& connect) {
+std::vector<admin::ZooKeeperHealth> query_ensemble(const std::string& connect,
+                                                   const std::optional<net::TlsConfig>& tls) {
   std::vector<admin::ZooKeeperHealth> out;
   const auto ensemble = client::parse_zk_connect(connect);
   if (!ensemble) return out;
-  const net::TlsConfig tls = tool_zookeeper_tls();
+  const net::TlsConfig used_tls = tls ? *tls : tool_zookeeper_tls();
   std::set<std::string> seen;
   for (const auto& server : ensemble->hosts) {
     const std::vector<std::string> endpoints = endpoints_of(server);
     if (std::ranges::any_of(endpoints, [&](const std::string& e) { return seen.contains(e); })) continue;  // an alias
     seen.insert(endpoints.begin(), endpoints.end());
-    admin::ZooKeeperHealth health{host_port_text(server.host, server.port), {}};
-    const auto response = send_four_letter_word(server.host, server.port, "srvr", tls, kSrvrTimeoutMs);
-    constexpr std::string_view kMode = "Mode: ";
-    const size_t at = response ? response->find(kMode) : std::string::npos;
-    if (at != std::string::npos) {
-      health.mode = response->substr(at + kMode.size(), response->find('\n', at) - at - kMode.size());
-    } else if (response && lacks_quorum(*response)) {
-      health.mode = admin::kNoQuorumMode;
-    }
-    out.push_back(std::move(health));
+    out.push_back(query_zookeeper(server.host, server.port, used_tls, kSrvrTimeoutMs));
+    if (out.size() == kEnsembleServersMax) break;
   }
   return out;
 }
@@ -80,7 +74,7 @@ std::expected<admin::ClusterStatus, ToolError> query_cluster_status(AdminSession
                                                                     std::chrono::seconds stall_window) {
   KZ_TRY(const auto cluster, connect_for_health_check(session));
   KZ_TRY(auto status, session.run(admin::fetch_cluster_status, {cluster, stall_window}));
-  status.zookeeper = query_zookeeper_modes(status.zookeeper_connect);
+  status.zookeeper = query_ensemble(status.zookeeper_connect);
   return status;
 }
 

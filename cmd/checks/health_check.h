@@ -6,6 +6,7 @@
 
 #include "cmd/tool/tool.h"
 #include "core/admin/health.h"
+#include "net/tls/tls_handshake.h"
 
 namespace kz::cmd {
 
@@ -19,8 +20,10 @@ inline constexpr Option kStalledAfterOption{.name = "stalled-after",
 // The value of --stalled-after, or its default.
 std::chrono::seconds stalled_after(const Parsed& options);
 
-// Sends the four-letter word `srvr` to each server in a zookeeper.connect value, with the TLS settings in KAFKA_OPTS.
-std::vector<admin::ZooKeeperHealth> query_zookeeper_modes(const std::string& connect);
+// Queries each server in a zookeeper.connect value, and skips further names of the same server. Without `tls`, uses the
+// TLS settings in KAFKA_OPTS.
+std::vector<admin::ZooKeeperHealth> query_ensemble(const std::string& connect,
+                                                   const std::optional<net::TlsConfig>& tls = {});
 
 // Runs admin::find_usable_cluster() and then sets the timeout for health queries.
 std::expected<admin::ClusterDescription, ToolError> connect_for_health_check(AdminSession& session);

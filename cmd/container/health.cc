@@ -33,9 +33,9 @@ net::TlsConfig own_zookeeper_tls() {
 Fallible<void> probe_zookeeper(const HostPort& address, bool secure, HealthLevel level) {
   const auto response = send_four_letter_word(address.host, address.port, "srvr",
                                               secure ? own_zookeeper_tls() : net::TlsConfig{}, kSrvrTimeoutMs);
-  if (response && response->contains("Mode: ")) return {};
-  if (response && lacks_quorum(*response) && level == HealthLevel::kLive) return {};
-  if (response && lacks_quorum(*response)) return failure("the server is not part of a quorum");
+  const admin::ZooKeeperHealth server = admin::parse_srvr(response.value_or(""));
+  if (server.lacks_quorum() && level != HealthLevel::kLive) return failure("the server is not part of a quorum");
+  if (!server.mode.empty()) return {};
   // A server need not trust its own certificate.
   if (secure && (response || response.error().code != Errc::kTimeout)) return probe_port(address);
   return failure(address.text() + ": " + (response ? "unexpected response to srvr" : error_text(response.error())));

@@ -105,7 +105,7 @@ Done read_registry(const server::BrokerOptions& options, BrokerFileFacts& facts,
     return std::unexpected(ToolError("", "no ZooKeeper server is available"));
   }
   // The session would reach a random one of them.
-  if (servers.size() > 1) facts.unrelated_zookeepers = admin::diagnose_unrelated_zookeepers(query_zookeeper_modes(connect));
+  if (servers.size() > 1) facts.unrelated_zookeepers = admin::diagnose_unrelated_zookeepers(query_ensemble(connect));
   if (facts.unrelated_zookeepers) return std::unexpected(ToolError("", "the ZooKeeper servers have different data"));
   ZkProperties properties;
   add_kafka_properties(options.properties.values, properties);

@@ -3,6 +3,7 @@
 #include <future>
 #include <memory>
 
+#include "core/text/host_port.h"
 #include "net/reactor.h"
 #include "net/stream.h"
 
@@ -45,6 +46,15 @@ Result<std::string> send_four_letter_word(const std::string& host, uint16_t port
     stream.reset();
   });
   return result;
+}
+
+admin::ZooKeeperHealth query_zookeeper(const std::string& host, uint16_t port, const net::TlsConfig& tls,
+                                       int timeout_ms) {
+  const auto response = send_four_letter_word(host, port, "srvr", tls, timeout_ms);
+  admin::ZooKeeperHealth out = admin::parse_srvr(response.value_or(""));
+  out.address = host_port_text(host, port);
+  if (!response) out.error = net::stream_error_text(response.error());
+  return out;
 }
 
 }  // namespace kz::cmd

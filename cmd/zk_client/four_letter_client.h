@@ -2,8 +2,8 @@
 #pragma once
 #include <cstdint>
 #include <string>
-#include <string_view>
 
+#include "core/admin/zookeeper_health.h"
 #include "core/base/result.h"
 #include "net/tls/tls_handshake.h"
 
@@ -13,7 +13,8 @@ namespace kz::cmd {
 Result<std::string> send_four_letter_word(const std::string& host, uint16_t port, const std::string& word,
                                           const net::TlsConfig& tls = {}, int timeout_ms = 5000);
 
-// Whether this response to `srvr` or `stat` comes from a server that is not part of a quorum.
-inline bool lacks_quorum(std::string_view response) { return response.contains("not currently serving requests"); }
+// Sends `srvr`. Blocks like send_four_letter_word().
+admin::ZooKeeperHealth query_zookeeper(const std::string& host, uint16_t port, const net::TlsConfig& tls,
+                                       int timeout_ms);
 
 }  // namespace kz::cmd

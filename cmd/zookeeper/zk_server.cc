@@ -359,20 +359,20 @@ int status(const Script& script) {
   }
   const auto response =
       tls ? send_four_letter_word(address->host, *port, "srvr", *tls) : Result<std::string>(fail(net::kTlsRejected));
-  if (response) {
-    if (const size_t at = response->find("Mode"); at != std::string::npos) {
-      out("{}\n", response->substr(at, response->find('\n', at) - at));
-      return 0;
-    }
-    if (lacks_quorum(*response)) {
-      out("Error contacting service. It is running, but serves no requests: it has no quorum of servers yet.\n");
-      hint("`kz doctor " + shell_quote_for_display(script.env.config_file) +
-           "` tests the connections to the other servers");
-      return 1;
-    }
+  const admin::ZooKeeperHealth server = admin::parse_srvr(response.value_or(""));
+  if (server.mode == admin::kNoQuorumMode) {
+    out("Error contacting service. It is running, but serves no requests: it has no quorum of servers yet.\n");
+    hint("`kz doctor " + shell_quote_for_display(script.env.config_file) +
+         "` tests the connections to the other servers");
+    return 1;
+  }
+  if (!server.mode.empty()) {  // Apache's script also succeeds for a read-only server
+    out("Mode: {}\n", server.mode);
+    return 0;
   }
   if (address->secure) {
-    if (tls && (response.error().code == net::kTlsRejected || response.error().what == kClosedInTlsHandshake))
+    if (tls && !response &&
+        (response.error().code == net::kTlsRejected || response.error().what == kClosedInTlsHandshake))
       hint(response.error().what);
     out(" \n"
         "Note: We used secureClientPort ({}) to establish connection, but we failed. The 'status'\n"

@@ -104,21 +104,12 @@ void add_awaited_brokers(const ClusterStatus& s, const client::PartitionInfo& p,
   }
 }
 
-// A replica that a reassignment is adding is expected to be out of sync, so it is ignored.
-bool lacks_established_replica(const ClusterStatus& s, const TopicPartition& tp, const client::PartitionInfo& p) {
-  const auto adding = s.reassigning.find(tp);
-  if (adding == s.reassigning.end()) return p.isr.size() < p.replicas.size();
-  return std::ranges::any_of(p.replicas, [&](BrokerId id) {
-    return std::ranges::count(p.isr, id) == 0 && std::ranges::count(adding->second, id) == 0;
-  });
-}
-
 void diagnose_zookeeper(const ClusterStatus& s, Findings& out) {
   if (auto unrelated = diagnose_unrelated_zookeepers(s.zookeeper)) out.push_back(std::move(*unrelated));
   std::vector<std::string> unresponsive, no_quorum;
   for (const ZooKeeperHealth& server : s.zookeeper) {
     if (server.mode.empty()) unresponsive.push_back(server.address);
-    if (server.mode == kNoQuorumMode) no_quorum.push_back(server.address);
+    if (server.lacks_quorum()) no_quorum.push_back(server.address);
   }
   if (!unresponsive.empty()) {
     out.push_back({Level::kProblem,
@@ -174,15 +165,12 @@ void diagnose_partitions(const ClusterStatus& s, Findings& out) {
     const size_t min_isr = s.min_isr.contains(name) ? s.min_isr.at(name) : 0;
     for (const auto& [index, p] : topic.partitions) {
       const TopicPartition tp{name, index};
-      if (p.leader < 0) {
-        if (s.offline_partitions.empty() && !p.replicas.empty()) offline.push_back(offline_partition(tp, p, s.brokers));
-      } else if (p.isr.size() < std::min(min_isr, p.replicas.size())) {
-        under_min_isr.push_back(tp);
-      } else if (p.replicas.size() < min_isr) {
-        too_few_replicas.push_back(tp);
-      } else if (lacks_established_replica(s, tp, p)) {
-        under_replicated.push_back(tp);
-      }
+      const PartitionHealth health = partition_health(tp, p, s.reassigning, min_isr);
+      if (health == PartitionHealth::kOffline && s.offline_partitions.empty() && !p.replicas.empty())
+        offline.push_back(offline_partition(tp, p, s.brokers));
+      if (health == PartitionHealth::kUnderMinIsr) under_min_isr.push_back(tp);
+      if (health == PartitionHealth::kTooFewReplicas) too_few_replicas.push_back(tp);
+      if (health == PartitionHealth::kUnderReplicated) under_replicated.push_back(tp);
     }
   }
   std::ranges::move(diagnose_offline_partitions(offline), std::back_inserter(out));
@@ -256,7 +244,7 @@ std::vector<Diagnosis> find_warnings_and_skipped_checks(const ClusterStatus& sta
 
 std::optional<Diagnosis> diagnose_unrelated_zookeepers(const std::vector<ZooKeeperHealth>& servers) {
   const auto count = [&](std::string_view mode) { return std::ranges::count(servers, mode, &ZooKeeperHealth::mode); };
-  const bool in_ensemble = count("follower") + count("observer") + count(kNoQuorumMode) > 0;
+  const bool in_ensemble = count("follower") + count("observer") + count(kNoQuorumMode) + count(kReadOnlyMode) > 0;
   if (count("standalone") + std::max<ptrdiff_t>(count("leader"), in_ensemble ? 1 : 0) < 2) return std::nullopt;
   std::vector<std::string> modes;
   for (const ZooKeeperHealth& server : servers) {

@@ -48,7 +48,8 @@ Task<bool> check_controller(Client& client, ClusterStatus& status) {
   }
   const auto& body = response->body;
   for (const auto& topic : body.topics) {
-    for (const auto& p : topic.partitions) status.reassigning[{topic.name, p.partition_index}] = p.adding_replicas;
+    for (const auto& p : topic.partitions)
+      status.reassigning[{topic.name, p.partition_index}] = {p.replicas, p.adding_replicas, p.removing_replicas};
   }
   status.missing_permissions.cluster = body.error_code == ErrorCode::kClusterAuthorizationFailed;
   if (body.error_code == ErrorCode::kUnknownServerError) status.controller_error = error_of(body).error().message;
@@ -74,10 +75,9 @@ Task<void> fetch_min_isr_of(Client& client, std::vector<std::string> topics, Clu
 }
 
 Task<void> check_min_isr(Client& client, ClusterStatus& status) {
-  const auto has_small_isr = [](const auto& p) { return p.second.isr.size() < p.second.replicas.size(); };
   std::vector<std::string> under_replicated, healthy;
   for (const auto& topic : status.topics) {
-    (std::ranges::any_of(topic.second.partitions, has_small_isr) ? under_replicated : healthy).push_back(topic.first);
+    (count_unhealthy(topic, {}).under_replicated > 0 ? under_replicated : healthy).push_back(topic.first);
   }
   co_await fetch_min_isr_of(client, std::move(under_replicated), status);
   // A fully replicated topic has a problem only if min.insync.replicas exceeds its replication factor.

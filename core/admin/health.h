@@ -13,7 +13,10 @@
 #include "core/admin/group_lag.h"
 #include "core/admin/log_dirs.h"
 #include "core/admin/offline_partitions.h"
+#include "core/admin/partition_health.h"
+#include "core/admin/throttles.h"
 #include "core/admin/topics.h"
+#include "core/admin/zookeeper_health.h"
 #include "core/base/topic_partition.h"
 
 namespace kz::admin {
@@ -31,13 +34,6 @@ struct LogDirHealth {
   bool offline = false;
   std::optional<int> used_percent;  // of the file system; nullopt before Kafka 3.3
   std::vector<StallReport> stalled{};
-};
-
-inline constexpr std::string_view kNoQuorumMode = "no quorum";
-struct ZooKeeperHealth {
-  std::string address;
-  // "leader", "follower", "observer", "standalone" or kNoQuorumMode. Empty if the server did not respond.
-  std::string mode;
 };
 
 // The resources on which the user lacks Describe. Brokers silently omit them from listings, so the cluster looks empty.
@@ -59,8 +55,9 @@ struct ClusterStatus {
   Topics topics;
   // min.insync.replicas of the under-replicated topics. In a small cluster, of all topics.
   std::map<std::string, size_t> min_isr;
-  std::map<TopicPartition, std::vector<BrokerId>> reassigning;  // the adding replicas of each reassignment
+  Reassignments reassigning;
   std::vector<OfflinePartition> offline_partitions;
+  LeftThrottles left_throttles;
 
   std::string zookeeper_connect;           // empty in KRaft mode, or if the brokers do not reveal it
   std::vector<ZooKeeperHealth> zookeeper;  // filled in by the caller

@@ -60,6 +60,7 @@ void WriteRate::add(const WriteRate& other) {
   records_per_second += other.records_per_second;
   if (other.bytes_per_second) bytes_per_second = bytes_per_second.value_or(0) + *other.bytes_per_second;
   if (other.size_bytes) size_bytes = size_bytes.value_or(0) + *other.size_bytes;
+  size_complete = size_complete && other.size_complete;
 }
 
 std::map<std::string, WriteRate> write_rates(const LogSample& before, const LogSample& after) {
@@ -75,6 +76,7 @@ std::map<std::string, WriteRate> write_rates(const LogSample& before, const LogS
       const bool known = earlier != before.topics.end() && earlier->second.contains(index);
       const LogSample::Partition then = known ? earlier->second.at(index) : LogSample::Partition();
       total.records_per_second += rate(then.end_offset, now.end_offset);
+      total.size_complete = total.size_complete && now.size_bytes >= 0;
       if (now.size_bytes < 0) continue;
       // Replicas differ in size after retention or compaction, so the sizes of two leaders are not comparable.
       total.add({0, then.leader == now.leader ? rate(then.size_bytes, now.size_bytes) : 0, now.size_bytes});

@@ -29,6 +29,7 @@ struct WriteRate {
   double records_per_second = 0;
   std::optional<double> bytes_per_second{};  // nullopt if no log size is known
   std::optional<int64_t> size_bytes{};       // in the leaders' logs
+  bool size_complete = true;                 // false if size_bytes lacks a partition
 
   void add(const WriteRate& other);
 };

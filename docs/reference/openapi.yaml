@@ -1768,13 +1768,14 @@ components:
     Throughput:
       type: object
       description: Rates since the previous sample, derived from end offsets and the leaders' log sizes.
-      required: [time_ms, records_per_second, bytes_per_second, size_bytes, topics]
+      required: [time_ms, records_per_second, bytes_per_second, size_bytes, size_complete, topics]
       additionalProperties: false
       properties:
         time_ms: {type: integer}
         records_per_second: {type: number}
         bytes_per_second: {type: [number, 'null'], description: null if the log sizes are not available.}
         size_bytes: {type: [integer, 'null'], description: Bytes in the leaders' logs.}
+        size_complete: {type: boolean, description: 'false if size_bytes lacks a partition, as when its leader does not respond.'}
         topics:
           type: array
           items:

@@ -38,28 +38,15 @@ constexpr int32_t kKafkaChangeTimeoutMs = 30'000;
 constexpr size_t kVerdictLinesMax = 10;
 constexpr int8_t kBrokerResource = kafka::config_resource::kBroker;
 
-// Returns the value of the line "NAME: VALUE", or "".
-std::string srvr_field(const std::string& response, const std::string& name) {
-  const std::string prefix = "\n" + name + ": ";
-  const size_t at = response.find(prefix);
-  if (at == std::string::npos) return {};
-  const size_t start = at + prefix.size();
-  return response.substr(start, response.find('\n', start) - start);
-}
-
 Fallible<ZooKeeperState> handle_query_zookeeper(AgentSession& session, const QueryZooKeeper&) {
   if (!session.host.zookeeper) return ZooKeeperState{};
   const Fallible<ZooKeeperAccess> access = zookeeper_access(session, session.host);
   // A host without a usable certificate must not block the `apply` that issues one.
   if (!access && access.error().code == Errc::kUnavailable) return ZooKeeperState{};
   KZ_RETURN_IF_ERROR(access);
-  const auto response =
-      cmd::send_four_letter_word(access->host, access->port, "srvr", access->tls, kSrvrQueryTimeoutMs);
-  if (!response) return ZooKeeperState{};
-  std::string mode = srvr_field(*response, "Mode");
-  if (mode.empty() && !response->contains("not currently serving")) return ZooKeeperState{};
-  if (mode == "read-only") mode.clear();  // such a server has no quorum
-  return ZooKeeperState{mode, parse_decimal_or_hex<Zxid>(trim(srvr_field(*response, "Zxid"))).value_or(0), true};
+  admin::ZooKeeperHealth server = cmd::query_zookeeper(access->host, access->port, access->tls, kSrvrQueryTimeoutMs);
+  return ZooKeeperState{server.has_quorum() ? server.mode : "",
+                        parse_decimal_or_hex<Zxid>(server.statistics["Zxid"]).value_or(0), !server.mode.empty()};
 }
 
 // Brokers do not reveal sensitive values, so those are empty.
@@ -91,21 +78,24 @@ Settings offline_remedies(const std::vector<admin::OfflinePartition>& partitions
 Fallible<KafkaState> handle_query_kafka(AgentSession& session, const QueryKafka& request) {
   KZ_TRY(const auto kafka, connect_to_kafka(session));
   KZ_TRY(const auto cluster, to_outcome("read the metadata", kafka->run(admin::describe_cluster)));
-  const admin::SnapshotOptions options{.route = admin::Route::any(), .reassignments = false};
-  KZ_TRY(const auto snapshot, to_outcome("read the metadata", kafka->run(admin::fetch_snapshot, options)));
+  KZ_TRY(admin::Topics topics, to_outcome("read the metadata", kafka->run(admin::list_topics)));
 
   KafkaState state{.cluster_id = cluster.id, .controller = cluster.controller};
+  state.has_canary_topic = topics.erase(std::string(kCanaryTopic)) > 0;
   std::map<BrokerId, int64_t> replica_counts;
-  for (const admin::PartitionSnapshot& partition : snapshot.partitions) {
-    if (partition.partition.topic == kCanaryTopic) {
-      state.has_canary_topic = true;
-      continue;
+  for (const auto& topic : topics) {
+    state.partition_count += std::ssize(topic.second.partitions);
+    for (const auto& partition : topic.second.partitions) {
+      for (const BrokerId replica : partition.second.replicas) ++replica_counts[replica];
     }
-    ++state.partition_count;
-    if (partition.leader < 0) ++state.offline_count;
-    if (partition.isr.size() < partition.replicas.size()) ++state.under_replicated_count;
-    for (const BrokerId replica : partition.replicas) ++replica_counts[replica];
   }
+  admin::PartitionCounts unhealthy = admin::count_unhealthy(topics, {});
+  if (unhealthy.under_replicated > 0 && cluster.controller >= 0) {
+    if (const auto moves = kafka->run(admin::list_reassignments, {}))
+      unhealthy = admin::count_unhealthy(topics, *moves);
+  }
+  state.under_replicated_count = unhealthy.under_replicated;
+  state.offline_count = unhealthy.offline;
   if (state.offline_count > 0) {
     KZ_TRY(const auto offline, to_outcome("read the metadata", kafka->run(admin::find_offline_partitions)));
     state.offline_remedies = offline_remedies(offline);

@@ -22,7 +22,8 @@ constexpr Option kStatusOptions[] = {kLocalServerOption,  kCommandConfigOption,
 constexpr size_t kGroupsShown = 5;
 
 Tone mode_tone(const json::value& mode) {
-  return mode.is_null() || mode == json::value(admin::kNoQuorumMode) ? Tone::kBad : Tone::kPlain;
+  const admin::ZooKeeperHealth server{.mode = mode.is_string() ? std::string(mode.get_string()) : ""};
+  return server.has_quorum() ? Tone::kPlain : Tone::kBad;
 }
 Tone broker_state_tone(const json::value& state) {
   return state == "down" || state == "lost" ? Tone::kBad : Tone::kPlain;

@@ -1,24 +1,20 @@
 #include "cmd/ui/api/common/cluster.h"
 
 #include <algorithm>
-#include <sstream>
 #include <utility>
 
 #include "cmd/checks/cluster_checks.h"
+#include "cmd/checks/health_check.h"
 #include "cmd/process/tool_runtime.h"
-#include "cmd/zk_client/four_letter_client.h"
 #include "core/base/backoff.h"
 #include "core/text/escape.h"
 #include "core/text/host_port.h"
 #include "core/text/text.h"
-#include "net/stream.h"
 
 namespace kz::cmd::ui {
 namespace {
 
 constexpr int32_t kProbeTimeoutMs = 4000, kQuickTimeoutMs = 3000, kReadTimeoutMs = 10'000, kWriteTimeoutMs = 30'000;
-constexpr int kServerStatisticsTimeoutMs = 1500;
-constexpr size_t kEnsembleServersMax = 16;
 constexpr Duration kSampleInterval = ms(1000);
 constexpr Duration kSampleAgeMax = ms(15'000);  // an older sample is from before a pause in which nobody watched
 // The pause between samples of the history. It doubles from kSampleInterval, so that a new chart soon has a line.
@@ -44,28 +40,6 @@ void add_rates(const admin::LogSample& before, const admin::LogSample& after, Hi
     total.add(rate);
   }
   if (records.size() == after.topics.size()) add("", total);
-}
-
-// Blocks.
-ZooKeeperServer query_server(const client::ZkConnectString::Host& host, const net::TlsConfig& tls) {
-  ZooKeeperServer out{host_port_text(host.host, host.port)};
-  const auto response = send_four_letter_word(host.host, host.port, "srvr", tls, kServerStatisticsTimeoutMs);
-  std::istringstream lines(response.value_or(""));
-  for (std::string line; std::getline(lines, line);) {
-    const size_t colon = line.find(": ");
-    if (colon != std::string::npos) out.statistics[line.substr(0, colon)] = line.substr(colon + 2);
-  }
-  if (!response) {
-    out.error = net::stream_error_text(response.error());
-  } else if (lacks_quorum(*response)) {
-    out.mode = admin::kNoQuorumMode;
-  } else if (out.statistics.contains("Mode")) {
-    out.mode = out.statistics["Mode"];
-  } else {
-    out.error = "The server did not report its state in response to srvr";
-    out.statistics.clear();
-  }
-  return out;
 }
 
 Findings unreachable_findings(const ApiError& error, const std::vector<AddressFacts>& addresses) {
@@ -159,6 +133,12 @@ Task<ApiResult<admin::ClusterStatus>> Cluster::fetch_metadata() {
   out.controller = read_kafka_.cluster().controller;
   out.brokers = reader_.brokers();
   changes_.observe(out, reactor_.now().wall_ms);
+  // The controller may be slow, so it is queried only if a reassignment could explain a small ISR.
+  if (out.controller >= 0 && admin::count_unhealthy(out.topics, {}).under_replicated > 0) {
+    admin::ListReassignmentsOptions all;
+    auto reassigning = co_await admin::list_reassignments(quick_, std::move(all));
+    if (reassigning) out.reassigning = std::move(*reassigning);
+  }
   co_return std::move(out);
 }
 
@@ -168,9 +148,7 @@ Task<ApiResult<admin::ClusterStatus>> Cluster::fetch_status() {
   KZ_CO_TRY(options.cluster, co_await admin::find_usable_cluster(reader_));
   KZ_CO_TRY(auto out, co_await admin::fetch_cluster_status(reader_, std::move(options)));
   const auto queried = co_await ensemble.get();
-  if (queried) {
-    for (const ZooKeeperServer& each : (*queried)->servers) out.zookeeper.push_back({each.address, each.mode});
-  }
+  if (queried) out.zookeeper = (*queried)->servers;
   co_return std::move(out);
 }
 
@@ -295,12 +273,7 @@ Task<ApiResult<std::string>> Cluster::fetch_zookeeper_connect() {
 Task<ApiResult<Ensemble>> Cluster::fetch_ensemble() {
   KZ_CO_TRY(const auto address, co_await zookeeper_connect_.get());
   std::function<Ensemble()> job = [address, tls = settings.zookeeper_connector.tls] {
-    Ensemble out{*address};
-    const auto parsed = client::parse_zk_connect(*address);
-    for (const auto& host : parsed->hosts) {
-      if (out.servers.size() < kEnsembleServersMax) out.servers.push_back(query_server(host, tls));
-    }
-    return out;
+    return Ensemble{*address, query_ensemble(*address, tls)};
   };
   co_return co_await workers_.run(std::move(job));
 }

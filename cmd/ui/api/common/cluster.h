@@ -47,16 +47,9 @@ struct ClusterHistory {
   History records{kSamplesMax, kSeriesMax}, bytes{kSamplesMax, kSeriesMax}, lag{kSamplesMax, kSeriesMax};
 };
 
-struct ZooKeeperServer {
-  std::string address{};
-  std::string mode{};   // as in admin::ZooKeeperHealth
-  std::string error{};  // why the mode is unknown
-  std::map<std::string, std::string> statistics{};
-};
-
 struct Ensemble {
   std::string connect{};
-  std::vector<ZooKeeperServer> servers{};
+  std::vector<admin::ZooKeeperHealth> servers{};
 };
 
 // Use it only on the reactor's thread. Destroy the tasks that use it first.
@@ -125,7 +118,7 @@ class Cluster {
 
  public:
   // The shared results. Each one calls connect() as necessary.
-  Cached<admin::ClusterStatus> metadata;  // only the id, the controller, the brokers and the topics
+  Cached<admin::ClusterStatus> metadata;  // only the id, the controller, the brokers, the topics and `reassigning`
   Cached<admin::ClusterStatus> status;
   Cached<Findings> findings;
   Cached<std::vector<admin::ListedGroup>> groups;

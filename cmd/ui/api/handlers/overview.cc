@@ -57,6 +57,7 @@ json::value throughput_event(const Throughput& sample, const std::optional<std::
                       {"records_per_second", total.records_per_second},
                       {"bytes_per_second", json::value_from(total.bytes_per_second)},
                       {"size_bytes", json::value_from(total.size_bytes)},
+                      {"size_complete", total.size_complete},
                       {"topics", std::move(topics)}};
 }
 
@@ -126,18 +127,12 @@ Response get_cluster(Call& call) {
   KZ_CO_TRY(const auto metadata, co_await call.cluster->metadata.get());
   admin::ClusterDescription description{metadata->id, metadata->controller, {}};
   for (const auto& node : metadata->brokers) description.nodes.push_back(node.second);
-  int64_t under_replicated = 0, offline = 0;
-  for (const auto& topic : metadata->topics) {
-    for (const auto& p : topic.second.partitions) {
-      if (p.second.isr.size() < p.second.replicas.size()) ++under_replicated;
-      if (p.second.leader < 0) ++offline;
-    }
-  }
+  const admin::PartitionCounts unhealthy = admin::count_unhealthy(metadata->topics, metadata->reassigning);
   json::object out = json::value_from(description).as_object();
   out["topics"] = metadata->topics.size();
   out["partitions"] = metadata->partition_count();
-  out["under_replicated"] = under_replicated;
-  out["offline"] = offline;
+  out["under_replicated"] = unhealthy.under_replicated;
+  out["offline"] = unhealthy.offline;
   co_return std::move(out);
 }
 

@@ -21,16 +21,12 @@ using kafka::AclOperation;
 using kafka::ResourceType;
 using TopicEntry = admin::Topics::value_type;
 
-int64_t count_under_replicated(const client::TopicInfo& topic) {
-  return std::ranges::count_if(topic.partitions,
-                               [](const auto& p) { return p.second.isr.size() < p.second.replicas.size(); });
-}
-
-json::object topic_row(const TopicEntry& topic) {
+json::object topic_row(const TopicEntry& topic, const admin::Reassignments& reassigning) {
+  const admin::PartitionCounts unhealthy = admin::count_unhealthy(topic, reassigning);
   json::object row = json::value_from(admin::summarize_topic(topic.first, topic.second)).as_object();
   row["internal"] = topic.second.internal;
-  row["under_replicated"] = count_under_replicated(topic.second);
-  row["offline"] = std::ranges::count_if(topic.second.partitions, [](const auto& p) { return p.second.leader < 0; });
+  row["under_replicated"] = unhealthy.under_replicated;
+  row["offline"] = unhealthy.offline;
   return row;
 }
 
@@ -81,7 +77,7 @@ Task<TopicUsage> fetch_usage(admin::Client& client, admin::Topics topics) {
   co_return std::move(usage);
 }
 
-json::object detailed_topic_row(const TopicEntry& topic, TopicUsage& usage) {
+json::object detailed_topic_row(const TopicEntry& topic, const admin::Reassignments& reassigning, TopicUsage& usage) {
   std::optional<int64_t> size, records = 0;
   int64_t largest_sum = 0, measured_partitions = 0;
   bool complete = true;
@@ -100,7 +96,7 @@ json::object detailed_topic_row(const TopicEntry& topic, TopicUsage& usage) {
     records = records && start && end ? std::optional(saturating_add(*records, std::max<int64_t>(*end - *start, 0)))
                                       : std::nullopt;
   }
-  json::object row = topic_row(topic);
+  json::object row = topic_row(topic, reassigning);
   row["size_bytes"] = json::value_from(size);
   row["size_complete"] = complete;
   row["replica_size_bytes"] = measured_partitions > 0 ? json::value(largest_sum / measured_partitions) : json::value();
@@ -132,7 +128,7 @@ std::string topic_pattern(const std::vector<std::string>& names) {
 std::string counted_partitions(size_t count) { return fmt::format("{} partition{}", count, count == 1 ? "" : "s"); }
 
 std::string topic_contents_text(const TopicEntry& topic, TopicUsage& usage) {
-  const json::object row = detailed_topic_row(topic, usage);
+  const json::object row = detailed_topic_row(topic, {}, usage);
   std::string text = counted_partitions(topic.second.partitions.size());
   if (const int64_t* records = row.at("records").if_int64()) text += fmt::format(", about {} records", *records);
   if (const int64_t* size = row.at("size_bytes").if_int64())
@@ -205,7 +201,8 @@ Response get_topics(Call& call) {
     if ((topic.second.internal && !internal) || !page.matches(topic.first)) continue;
     const admin::TopicSummary summary = admin::summarize_topic(topic.first, topic.second);
     const int64_t keys[] = {std::ssize(matching), std::ssize(topic.second.partitions),
-                            static_cast<int64_t>(summary.replication_factor), count_under_replicated(topic.second),
+                            static_cast<int64_t>(summary.replication_factor),
+                            admin::count_unhealthy(topic, metadata->reassigning).under_replicated,
                             sort == kBySize ? sizes[topic.first] : 0};
     matching.emplace_back(descending ? -keys[sort] : keys[sort], &topic);
   }
@@ -217,7 +214,8 @@ Response get_topics(Call& call) {
   TopicUsage usage = co_await fetch_usage(call.cluster->quick(), std::move(visible));
   json::array rows;
   for (const auto& entry : page.slice(matching))
-    rows.push_back(details ? detailed_topic_row(*entry.second, usage) : topic_row(*entry.second));
+    rows.push_back(details ? detailed_topic_row(*entry.second, metadata->reassigning, usage)
+                           : topic_row(*entry.second, metadata->reassigning));
   co_return Page::result(matching.size(), std::move(rows));
 }
 
@@ -227,14 +225,16 @@ Response get_topic(Call& call) {
   const TopicEntry topic(call.topic, topics[call.topic]);
   admin::TopicDescription description{call.topic, topic.second.id, topic.second.partitions, {}, {}, {}};
   admin::ListReassignmentsOptions all;
-  const auto reassignments = co_await admin::list_reassignments(call.cluster->quick(), std::move(all));
-  for (const auto& entry : reassignments.value_or(admin::Reassignments())) {
+  auto listed = co_await admin::list_reassignments(call.cluster->quick(), std::move(all));
+  const admin::Reassignments reassigning = std::move(listed).value_or(admin::Reassignments());
+  for (const auto& entry : reassigning) {
     if (entry.first.topic == call.topic) description.reassignments[entry.first.partition] = entry.second;
   }
   TopicUsage usage = co_await fetch_usage(call.cluster->quick(), std::move(topics));
   json::array partitions;
   for (const auto& p : description.partitions) partitions.push_back(partition_row(description, p.first, usage));
-  co_return json::object{{"topic", detailed_topic_row(topic, usage)}, {"partitions", std::move(partitions)}};
+  co_return json::object{{"topic", detailed_topic_row(topic, reassigning, usage)},
+                         {"partitions", std::move(partitions)}};
 }
 
 Response create_topic(Call& call) {

@@ -99,7 +99,7 @@ Response get_ensemble(Call& call) {
   KZ_CO_RETURN_IF_ERROR(call.check_input());
   KZ_CO_TRY(const auto ensemble, co_await call.cluster->ensemble.get());
   json::array servers;
-  for (const ZooKeeperServer& each : ensemble->servers) {
+  for (const admin::ZooKeeperHealth& each : ensemble->servers) {
     servers.push_back(json::object{{"address", each.address},
                                    {"mode", each.mode.empty() ? json::value() : json::value(each.mode)},
                                    {"error", each.error.empty() ? json::value() : json::value(each.error)},

@@ -89,7 +89,7 @@ TEST_CASE("a follower with a failed log directory is not blamed on the network")
 TEST_CASE("only adding replicas may be out of sync during a reassignment") {
   ClusterStatus s = two_brokers();
   s.brokers[3].id = 3;
-  s.reassigning[{"t", 0}] = {3};
+  s.reassigning[{"t", 0}].adding = {3};
   s.topics["t"].partitions[0] = partition_of(1, {1, 2, 3}, {1, 2});
   CHECK(find_problems(s).empty());
   s.topics["t"].partitions[0] = partition_of(1, {1, 2, 3}, {1});

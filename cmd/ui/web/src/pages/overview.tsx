@@ -50,6 +50,7 @@ export function OverviewPage() {
   const summary = useQuery("", {});
   const status = useQuery("/status", {});
   const throughput = useThroughput();
+  const sample = throughput.data?.at(-1);
   const cluster = summary.failure ? undefined : summary.data;
   const health = status.failure ? undefined : status.data;
   const findings: Schema<"Finding">[] = [
@@ -83,7 +84,7 @@ export function OverviewPage() {
           {formatCount(cluster?.offline)}
         </Stat>
         <Stat label={t("Data")} scope={t("One copy of each partition. Excludes internal topics.")}>
-          {throughput.failure ? NONE : formatByteSum(throughput.data?.at(-1)?.size_bytes, !cluster?.offline)}
+          {throughput.failure ? NONE : formatByteSum(sample?.size_bytes, sample?.size_complete)}
         </Stat>
       </Stats>
       {findings.length > 0 && (

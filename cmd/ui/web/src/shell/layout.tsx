@@ -41,8 +41,10 @@ const NotFound = () => (
 );
 
 export function Layout({ clusters }: { clusters: Schema<"ClusterEntry">[] }) {
-  const [name, sectionPath = "overview", item, tab] = route.use().path;
+  const [name, requested = "overview", item, tab] = route.use().path;
   const cluster = clusters.find((entry) => entry.name === name);
+  // The overview shows only Kafka.
+  const sectionPath = requested === "overview" && !cluster?.bootstrap_server ? "zookeeper" : requested;
   const section = cluster && sections().find(({ path }) => path === sectionPath);
   const linked = cluster ?? clusters.find((entry) => entry.default) ?? clusters[0];
   const main = useRef<HTMLElement>(null);
