@@ -182,6 +182,24 @@ void diagnose_partitions(const ClusterStatus& s, Findings& out) {
     out.push_back(partitions_finding(Level::kProblem, "under_replicated", under_replicated, restore_isr_arguments(s)));
 }
 
+// What restarts and reassignments leave behind. The cluster works with it, so these are only warnings.
+void add_leftovers(const ClusterStatus& s, Findings& out) {
+  if (s.controller < 0) return;  // both remedies need one; fetch_coordinator_status() also ends here
+  std::vector<TopicPartition> displaced;
+  for (const auto& [name, topic] : s.topics) {
+    for (const auto& [index, p] : topic.partitions) {
+      if (awaits_preferred_election(p) && !s.reassigning.contains({name, index})) displaced.push_back({name, index});
+    }
+  }
+  if (!displaced.empty()) out.push_back(partitions_finding(Level::kWarning, "leaders_not_preferred", displaced, {}));
+  if (s.left_throttles.brokers.empty() || !s.reassigning.empty()) return;
+  out.push_back({Level::kWarning,
+                 "throttle_left",
+                 "",
+                 {{"brokers", boost::json::value_from(s.left_throttles.brokers)},
+                  {"topic_count", s.left_throttles.topics.size()}}});
+}
+
 boost::json::array broker_health_json(const ClusterStatus& s) {
   boost::json::array out;
   auto loads = broker_loads(s);
@@ -225,6 +243,7 @@ std::vector<Diagnosis> find_warnings(const ClusterStatus& status) {
     out.push_back(
         {Level::kWarning, "offsets_unreplicated", "", {{"count", brokers}, {"factor", std::min<size_t>(brokers, 3)}}});
   }
+  add_leftovers(status, out);
   for (const LogDirHealth& dir : status.log_dirs) {
     const int used = dir.used_percent.value_or(0);
     if (used >= kDiskNearlyFullPercent && used < kDiskFullPercent)

@@ -107,6 +107,17 @@ Task<std::set<BrokerId>> check_log_dirs(Client& client, ClusterStatus& status) {
   co_return std::move(responsive);
 }
 
+Task<void> check_throttles(Client& client, const std::set<BrokerId>& responsive, ClusterStatus& status) {
+  if (!status.reassigning.empty() || status.missing_permissions.cluster) co_return;
+  std::vector<std::string> topics = topic_names(status.topics);
+  auto found = co_await find_left_throttles(client, responsive, std::move(topics));
+  if (found) {
+    status.left_throttles = std::move(*found);
+    // A throttled reassignment may have started in the meantime.
+    if (!status.left_throttles.brokers.empty()) co_await check_controller(client, status);
+  }
+}
+
 // A broker that the controller cannot reach serves other requests, but its Metadata response is empty or delayed.
 Task<void> check_broker_metadata(Client& client, const std::set<BrokerId>& responsive, ClusterStatus& status) {
   std::map<BrokerId, kafka::MetadataRequest> requests;
@@ -219,6 +230,7 @@ Task<AdminResult<ClusterStatus>> fetch_cluster_status(Client& client, ClusterSta
     return status.brokers_without_metadata.contains(id) || status.misdirected.contains(id);
   });
   std::erase_if(status.log_dirs, [&](const LogDirHealth& dir) { return status.misdirected.contains(dir.broker); });
+  if (controller_responds) co_await check_throttles(client, responsive, status);
   const BrokerId healthy_broker = responsive.empty() ? options.cluster.nodes.front().id : *responsive.begin();
   std::vector<std::string> keys(1, kZooKeeperConnectKey);
   auto settings = co_await fetch_broker_settings(client, healthy_broker, std::move(keys));

@@ -80,6 +80,13 @@ constexpr Wording kClusterWording[] = {
      "consumers do not see other new records",
      "{@restore_isr}"},
     {"under_replicated", "{@count_are} under-replicated: {@partitions}", "{@restore_isr}"},
+    {"leaders_not_preferred", "{@count_are} not led by the preferred replica, although it is in sync: {@partitions}",
+     "this is usual after a restart; move the leaders back with `$ kz leader-election --election-type preferred "
+     "--all-topic-partitions`"},
+    {"throttle_left",
+     "{@brokers} {brokers#has|have} a replication throttle, but no reassignment is in progress{topic_count=0?|; it "
+     "slows the recovery of replicas in {topic_count} {topic_count#topic|topics}}",
+     "unless a rebalance is still running, remove it with `$ kz reassign-partitions --clear-throttles`"},
     {"deletion_blocked", "the deletion of topic {topic} waits for {@brokers}",
      "each broker with a replica must be running, with its log directories online; an empty broker with the same id "
      "can replace a lost one"},

@@ -75,6 +75,14 @@ export const findingsZh: Record<string, [message: string, remedy?: string]> = {
     "{@restore_isr}",
   ],
   "under_replicated": ["{@count_are}副本不足：{@partitions}", "{@restore_isr}"],
+  "leaders_not_preferred": [
+    "{@count_are}的 Leader 不是首选副本，而首选副本已同步：{@partitions}",
+    "重启后通常如此；可用 `$` 将 Leader 切回首选副本",
+  ],
+  "throttle_left": [
+    "{@brokers} 仍设有复制限流，但没有正在进行的重分配{topic_count=0?|；这会拖慢 {topic_count} 个主题的副本恢复}",
+    "如果没有正在运行的副本均衡，请用 `$` 清除限流",
+  ],
   "deletion_blocked": [
     "主题 {topic} 的删除正在等待 {@brokers}",
     "持有副本的每个 Broker 都必须在运行，且日志目录在线；如果 Broker 已无法恢复，可用 ID 相同的空 Broker 代替",
