@@ -11,8 +11,8 @@ kz_library(kz_cmd FOLDERS cli terminal zookeeper checks container
 kz_sources(kz_cmd FOLDERS certificates kafka_client schemas tool zk_client)
 kz_sources(kz_cmd FOLDERS kafka UNITS 3)
 kz_sources(kz_cmd FOLDERS deploy UNITS 4)
-kz_sources(kz_cmd FOLDERS dev doctor
-  FILES complete.cc config_reference.cc context.cc jvm_only.cc run_class.cc run_command.cc table.cc)
+kz_sources(kz_cmd FOLDERS dev doctor server_setup
+  FILES complete.cc config_reference.cc context.cc jvm_only.cc run_class.cc table.cc)
 # The whole folder would include the assets and the front end.
 file(GLOB ui_sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} ui/*.cc)
 kz_sources(kz_cmd FOLDERS ui/api ui/security FILES ${ui_sources})

@@ -10,7 +10,7 @@
 #include "cmd/environment/system_properties.h"
 #include "cmd/kafka/configs/config_explain.h"
 #include "cmd/kafka_client/client_config.h"
-#include "cmd/run_command.h"
+#include "cmd/tool/run_command.h"
 #include "cmd/tool/tool.h"
 #include "cmd/zk_client/znodes.h"
 #include "core/admin/cluster.h"

@@ -11,7 +11,7 @@
 #include "cmd/cli/command_line.h"
 #include "cmd/cli/config_toml.h"
 #include "cmd/environment/system_properties.h"
-#include "cmd/run_command.h"
+#include "cmd/tool/run_command.h"
 #include "cmd/tool/tool.h"
 #include "core/base/failure.h"
 #include "core/client/zk/zk_client.h"

@@ -1,5 +1,4 @@
-// Apache programs that kz does not implement, because they run Java classes or require KRaft.
-#include "cmd/run_command.h"
+#include "cmd/jvm_only.h"
 
 namespace kz::cmd {
 namespace {

@@ -8,7 +8,8 @@
 
 #include "cmd/environment/system_properties.h"
 #include "cmd/environment/zk_tls.h"
-#include "cmd/run_command.h"
+#include "cmd/jvm_only.h"
+#include "cmd/tool/run_command.h"
 #include "cmd/zk_client/four_letter_client.h"
 #include "core/base/error_text.h"
 #include "core/text/host_port.h"

@@ -8,7 +8,7 @@
 #include "cmd/container/messages.h"
 #include "cmd/container/probes.h"
 #include "cmd/environment/config_providers.h"
-#include "cmd/run_command.h"
+#include "cmd/tool/run_command.h"
 #include "cmd/zk_client/znodes.h"
 #include "core/admin/topics.h"
 #include "core/base/failure.h"

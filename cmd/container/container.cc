@@ -17,7 +17,7 @@
 #include "cmd/container/system_host.h"
 #include "cmd/environment/system_properties.h"
 #include "cmd/process/daemon.h"
-#include "cmd/run_command.h"
+#include "cmd/tool/run_command.h"
 #include "core/text/join.h"
 
 namespace kz::cmd {

@@ -7,10 +7,10 @@
 
 #include "cmd/checks/cluster_checks.h"
 #include "cmd/checks/health_check.h"
+#include "cmd/checks/known_errors.h"
 #include "cmd/cli/command_line.h"
 #include "cmd/cli/hint_target.h"
 #include "cmd/doctor/broker_file.h"
-#include "cmd/doctor/known_errors.h"
 #include "cmd/doctor/zoo_file.h"
 #include "cmd/kafka_client/client_keys.h"
 #include "cmd/process/logging.h"

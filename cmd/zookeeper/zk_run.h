@@ -8,7 +8,7 @@
 #include "cmd/environment/system_properties.h"
 #include "cmd/process/daemon.h"
 #include "cmd/process/logging.h"
-#include "cmd/zookeeper/zoo_config_file.h"
+#include "cmd/server_setup/zoo_config_file.h"
 
 namespace kz::cmd {
 

@@ -5,9 +5,9 @@
 #include <cstdio>
 #include <cstring>
 
-#include "cmd/zookeeper/common/zk_script_env.h"
+#include "cmd/server_setup/zk_script_env.h"
+#include "cmd/server_setup/zoo_config_file.h"
 #include "cmd/zookeeper/zk_server.h"
-#include "cmd/zookeeper/zoo_config_file.h"
 #include "core/base/failure.h"
 #include "storage/fs.h"
 

@@ -7,12 +7,12 @@
 #include <string_view>
 #include <utility>
 
+#include "cmd/checks/known_errors.h"
 #include "cmd/deploy/model/cluster_requests.h"
 #include "cmd/deploy/operations/broker_roll.h"
 #include "cmd/deploy/operations/ensemble.h"
 #include "cmd/deploy/operations/survey.h"
 #include "cmd/deploy/planning/preflight.h"
-#include "cmd/doctor/known_errors.h"
 #include "core/base/result.h"
 #include "core/text/escape.h"
 #include "core/text/join.h"

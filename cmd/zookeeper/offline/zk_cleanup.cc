@@ -6,7 +6,7 @@
 #include <ctime>
 
 #include "cmd/cli/help.h"
-#include "cmd/zookeeper/common/zk_script_env.h"
+#include "cmd/server_setup/zk_script_env.h"
 #include "cmd/zookeeper/offline/zk_tools.h"
 #include "core/base/error_text.h"
 #include "core/text/number.h"

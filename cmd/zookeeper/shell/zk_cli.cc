@@ -15,7 +15,7 @@
 #include "cmd/environment/zk_tls.h"
 #include "cmd/process/logging.h"
 #include "cmd/process/wait_policy.h"
-#include "cmd/zookeeper/common/zk_script_env.h"
+#include "cmd/server_setup/zk_script_env.h"
 #include "cmd/zookeeper/shell/zk_cli_rows.h"
 #include "cmd/zookeeper/shell/zk_cli_shell.h"
 #include "core/base/failure.h"

@@ -2,8 +2,8 @@
 #include <doctest/doctest.h>
 
 #include "cmd/checks/cluster_checks.h"
+#include "cmd/checks/known_errors.h"
 #include "cmd/doctor/broker_file.h"
-#include "cmd/doctor/known_errors.h"
 #include "cmd/doctor/zoo_file.h"
 
 namespace kz::cmd {

@@ -1,4 +1,4 @@
-#include "cmd/run_command.h"
+#include "cmd/tool/run_command.h"
 
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "cmd/doctor/error_causes.h"
+#include "cmd/checks/error_causes.h"
 
 namespace kz::cmd {
 namespace {

@@ -1,4 +1,4 @@
-#include "cmd/zookeeper/common/zk_script_env.h"
+#include "cmd/server_setup/zk_script_env.h"
 
 #include <limits.h>
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-#include "cmd/zookeeper/zoo_config_file.h"
+#include "cmd/server_setup/zoo_config_file.h"
 
 #include <cstring>
 

@@ -1,8 +1,8 @@
-#include "cmd/doctor/known_errors.h"
+#include "cmd/checks/known_errors.h"
 
 #include <algorithm>
 
-#include "cmd/doctor/error_causes.h"
+#include "cmd/checks/error_causes.h"
 #include "core/kafka/error.h"
 #include "core/text/join.h"
 
