@@ -5,10 +5,10 @@
 #include <algorithm>
 #include <random>
 
-#include "cmd/kafka/kafka_server.h"
 #include "cmd/kafka_client/scram_salt.h"
 #include "cmd/process/logging.h"
 #include "cmd/server/node_storage.h"
+#include "cmd/server_setup/broker_setup.h"
 #include "cmd/tool/tool.h"
 #include "core/admin/features.h"
 #include "core/base/failure.h"

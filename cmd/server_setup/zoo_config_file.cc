@@ -59,8 +59,8 @@ ConfigResult<zk::ZooConfig> parse_with_dynamic_file(zk::ConfigSource source, con
   return std::unexpected(std::move(config.error()));
 }
 
-ConfigResult<void> load_jaas_file(const std::string& file, const zk::SystemProperties& properties,
-                                  zk::ZooConfig& config) {
+ConfigResult<void> read_server_jaas(const std::string& file, const zk::SystemProperties& properties,
+                                    zk::ZooConfig& config) {
   if (config.jaas_file.empty()) {
     if (!config.quorum_sasl_enabled || !config.wants_quorum()) return {};
     return config_failure(file + ": quorum.auth.enableSasl is true but java.security.auth.login.config is not set");
@@ -168,7 +168,7 @@ std::expected<zk::ZooConfig, zk::ConfigError> load_zoo_config(const std::string&
   if (!config.dynamic_config_file.empty()) {
     KZ_TRY(config, parse_with_dynamic_file(source, config.dynamic_config_file));
   }
-  KZ_RETURN_IF_ERROR(load_jaas_file(file, properties, config));
+  KZ_RETURN_IF_ERROR(read_server_jaas(file, properties, config));
   KZ_RETURN_IF_ERROR(config.wants_quorum() ? check_ensemble_member(file, config)
                                            : find_standalone_port(source, config));
   return config;
