@@ -8,8 +8,8 @@ cd "$(dirname "$0")/.."
 
 # BOOST and CLANG stand for the versions that choose_versions() finds. The formatter, the sanitizers and the cross build need Clang 19.
 boost_min=1.81 clang_min=19
-libraries="libboostBOOST-dev libboost-jsonBOOST-dev libspdlog-dev libfmt-dev libcli11-dev libtomlplusplus-dev zlib1g-dev liblz4-dev
-libzstd-dev libsnappy-dev libdeflate-dev libssl-dev libedit-dev libre2-dev libprotobuf-dev libprotoc-dev libkrb5-dev libyaml-dev"
+libraries="libboostBOOST-dev libboost-jsonBOOST-dev libboost-urlBOOST-dev libspdlog-dev libfmt-dev libcli11-dev libtomlplusplus-dev
+zlib1g-dev liblz4-dev libzstd-dev libsnappy-dev libdeflate-dev libssl-dev libedit-dev libre2-dev libprotobuf-dev libprotoc-dev libkrb5-dev libyaml-dev"
 build="clang-CLANG lld-CLANG g++ nodejs npm cmake ninja-build ccache pkg-config $libraries"
 release="$build python3 python3-pip python3-venv rpm dpkg-dev file make libkeyutils-dev libjemalloc-dev"
 # No package of this list may depend on Java or enable a service. zookeeper-bin has only the C client.

@@ -35,7 +35,7 @@ void json_string(std::string& out, std::string_view v) {
   constexpr char kHex[] = "0123456789abcdef";
   out += '"';
   while (!v.empty()) {
-    const size_t n = utf8_sequence_size(v);
+    const size_t n = first_code_point(v).bytes;
     const char c = v[0];
     if (n == 0) {
       out += "\xef\xbf\xbd";

@@ -1,56 +1,23 @@
 #include "core/kafka/uuid.h"
 
-namespace kz::kafka {
-namespace {
-constexpr char kAlphabet[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+#include <boost/endian/conversion.hpp>
 
-int value_of(char c) {
-  for (int i = 0; i < 64; ++i) {
-    if (kAlphabet[i] == c) return i;
-  }
-  return -1;
-}
-}  // namespace
+#include "core/bytes/base64.h"
+
+namespace kz::kafka {
 
 std::string Uuid::to_string() const {
-  uint8_t bytes[16];
-  for (int i = 0; i < 8; ++i) {
-    bytes[i] = static_cast<uint8_t>(high >> (56 - 8 * i));
-    bytes[8 + i] = static_cast<uint8_t>(low >> (56 - 8 * i));
-  }
-  std::string out;
-  for (int i = 0; i < 16; i += 3) {
-    uint32_t group = static_cast<uint32_t>(bytes[i]) << 16;
-    if (i + 1 < 16) group |= static_cast<uint32_t>(bytes[i + 1]) << 8;
-    if (i + 2 < 16) group |= bytes[i + 2];
-    const int chars = i + 2 < 16 ? 4 : 2;
-    for (int k = 0; k < chars; ++k) out += kAlphabet[(group >> (18 - 6 * k)) & 63];
-  }
-  return out;
+  unsigned char bytes[16];
+  boost::endian::store_big_u64(bytes, high);
+  boost::endian::store_big_u64(bytes + 8, low);
+  return to_base64url({reinterpret_cast<const char*>(bytes), sizeof bytes});
 }
 
 std::optional<Uuid> Uuid::parse(std::string_view text) {
-  if (text.size() != 22) return std::nullopt;
-  uint8_t bytes[18] = {};
-  size_t n = 0;
-  uint32_t bits = 0;
-  int have = 0;
-  for (char c : text) {
-    const int v = value_of(c);
-    if (v < 0) return std::nullopt;
-    bits = bits << 6 | static_cast<uint32_t>(v);
-    have += 6;
-    if (have >= 8) {
-      have -= 8;
-      bytes[n++] = static_cast<uint8_t>(bits >> have);
-    }
-  }
-  Uuid u;
-  for (int i = 0; i < 8; ++i) {
-    u.high = u.high << 8 | bytes[i];
-    u.low = u.low << 8 | bytes[8 + i];
-  }
-  return u;
+  const auto decoded = from_base64url(text);
+  if (!decoded || decoded->size() != 16) return std::nullopt;
+  const auto* bytes = reinterpret_cast<const unsigned char*>(decoded->data());
+  return Uuid{boost::endian::load_big_u64(bytes), boost::endian::load_big_u64(bytes + 8)};
 }
 
 Uuid Uuid::random(Rng& rng) {

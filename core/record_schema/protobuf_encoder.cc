@@ -36,9 +36,8 @@ std::optional<std::string> proto_bytes(const Json& json) {
   std::string text = json.text;
   std::ranges::replace(text, '-', '+');
   std::ranges::replace(text, '_', '/');
-  text.append(-text.size() % 4, '=');
   if (!json.is(Json::Kind::kString)) return std::nullopt;
-  return from_base64(text);
+  return from_base64_optional_padding(std::move(text));
 }
 
 // Removes the fraction of a second from the text, and returns it in nanoseconds.

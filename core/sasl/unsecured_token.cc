@@ -42,14 +42,6 @@ std::vector<std::string> split_at(std::string_view text, char separator) {
   return out;
 }
 
-std::string to_base64url(std::string_view bytes) {
-  std::string out = to_base64(bytes);
-  std::erase(out, '=');
-  std::ranges::replace(out, '+', '-');
-  std::ranges::replace(out, '/', '_');
-  return out;
-}
-
 }  // namespace
 
 bool has_unsecured_options(const LoginOptions& options) {

@@ -10,14 +10,7 @@
 namespace kz {
 namespace {
 
-// `character` is one valid UTF-8 sequence. All unsafe characters fit into one UTF-16 unit.
-char16_t last_utf16_unit(std::string_view character) {
-  char16_t unit = 0;
-  each_utf16(character, [&](char16_t c) { unit = c; });
-  return unit;
-}
-
-bool controls_terminal(char16_t c) {
+bool controls_terminal(char32_t c) {
   if (c < ' ') return c != '\t' && c != '\n';
   return (c >= 0x7f && c <= 0x9f) || (c >= 0x202a && c <= 0x202e) || (c >= 0x2066 && c <= 0x2069);
 }
@@ -37,8 +30,8 @@ size_t printable_prefix(std::string_view text) {
       continue;
     }
     const std::string_view rest = text.substr(at);
-    const size_t size = utf8_sequence_size(rest);
-    if (size == 0 || (controls_terminal(last_utf16_unit(rest.substr(0, size))) && !rest.starts_with("\r\n"))) break;
+    const auto [code, size] = first_code_point(rest);
+    if (size == 0 || (controls_terminal(code) && !rest.starts_with("\r\n"))) break;
     at += size;
   }
   return at;
@@ -51,9 +44,9 @@ std::string escape_controls(std::string_view text) {
     out += text.substr(0, safe);
     text.remove_prefix(safe);
     if (text.empty()) return out;
-    const size_t size = utf8_sequence_size(text);
-    out += size == 0 ? fmt::format("\\x{:02x}", static_cast<uint8_t>(text[0]))
-                     : fmt::format("\\u{:04x}", int{last_utf16_unit(text.substr(0, size))});
+    const auto [code, size] = first_code_point(text);
+    out +=
+        size == 0 ? fmt::format("\\x{:02x}", static_cast<uint8_t>(text[0])) : fmt::format("\\u{:04x}", uint32_t{code});
     text.remove_prefix(size == 0 ? 1 : size);
   }
 }

@@ -2,6 +2,9 @@
 
 #include <algorithm>
 #include <boost/spirit/home/support/char_encoding/unicode/query.hpp>
+#include <iterator>
+
+#include "core/text/utf8.h"
 
 namespace kz {
 namespace {
@@ -10,19 +13,6 @@ namespace ucd = boost::spirit::ucd;
 
 constexpr char32_t kStrayByte = 0xDC00;
 constexpr char32_t kLastCodePoint = 0x10FFFF;
-
-// Decodes the `size`-byte sequence at the start of `text`. Returns nullopt if it is ill-formed.
-std::optional<char32_t> decode_sequence(std::string_view text, size_t size) {
-  if (text.size() < size) return std::nullopt;
-  char32_t code = static_cast<unsigned char>(text[0]) & (0x7Fu >> size);
-  for (const char next : text.substr(1, size - 1)) {
-    if ((next & 0xC0) != 0x80) return std::nullopt;
-    code = code << 6 | (static_cast<unsigned char>(next) & 0x3Fu);
-  }
-  const char32_t least = size == 2 ? 0x80 : size == 3 ? 0x800 : 0x10000;
-  if (code < least || code > kLastCodePoint || (code >= 0xD800 && code <= 0xDFFF)) return std::nullopt;
-  return code;
-}
 
 bool is_cased(char32_t code) { return ucd::is_lowercase(code) || ucd::is_uppercase(code); }
 
@@ -40,24 +30,14 @@ std::u32string decode_utf8(std::string_view text) {
   std::u32string out;
   out.reserve(text.size());
   while (!text.empty()) {
-    const auto lead = static_cast<unsigned char>(text[0]);
-    const size_t size = lead < 0xC0 || lead > 0xF7 ? 1 : lead < 0xE0 ? 2 : lead < 0xF0 ? 3 : 4;
-    const auto code = size > 1 ? decode_sequence(text, size) : std::nullopt;
-    out += code ? *code : lead < 0x80 ? char32_t{lead} : static_cast<char32_t>(kStrayByte + lead);
-    text.remove_prefix(code ? size : 1);
+    const auto [code, bytes] = first_code_point(text);
+    out += bytes > 0 ? code : static_cast<char32_t>(kStrayByte + static_cast<unsigned char>(text[0]));
+    text.remove_prefix(std::max<size_t>(bytes, 1));
   }
   return out;
 }
 
-void append_utf8(std::string& out, char32_t code) {
-  if (code < 0x80) {
-    out += static_cast<char>(code);
-    return;
-  }
-  int following = code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
-  out += static_cast<char>((0xFF80u >> following) | (code >> (6 * following)));
-  while (following-- > 0) out += static_cast<char>(0x80 | ((code >> (6 * following)) & 0x3F));
-}
+void append_utf8(std::string& out, char32_t code) { Utf8::encode(code, std::back_inserter(out)); }
 
 std::string encode_utf8(std::u32string_view text) {
   std::string out;

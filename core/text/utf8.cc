@@ -4,93 +4,58 @@
 #include <cstring>
 
 namespace kz {
+namespace {
+
+// Returns the size of the well-formed prefix.
+size_t well_formed_bytes(std::string_view text) {
+  size_t at = 0;
+  while (at < text.size()) {
+    // Fast path: skip eight ASCII bytes at a time.
+    for (uint64_t word = 0; at + sizeof word < text.size(); at += sizeof word) {
+      std::memcpy(&word, text.data() + at, sizeof word);
+      if ((word & 0x8080808080808080ULL) != 0) break;
+    }
+    const size_t bytes = first_code_point(text.substr(at)).bytes;
+    if (bytes == 0) break;
+    at += bytes;
+  }
+  return at;
+}
+
+// Returns how many bytes of an ill-formed sequence Java replaces at once: as many as could begin a character or a
+// surrogate, and at least one.
+size_t ill_formed_bytes(std::string_view text) {
+  size_t bytes = 1;
+  const size_t bytes_max = std::min<size_t>(text.size(), 1 + std::max(Utf8::trail_length(text[0]), 0));
+  while (bytes < bytes_max && Utf8::is_trail(text[bytes])) ++bytes;
+  const std::string completed = std::string(text.substr(0, bytes)) + "\x80\x80";
+  return text[0] == '\xED' || first_code_point(completed).bytes > 0 ? bytes : 1;
+}
+
+}  // namespace
+
+CodePoint first_code_point(std::string_view text) {
+  auto end = text.begin();
+  const auto code = Utf8::decode(end, text.end());
+  if (!boost::nowide::utf::is_valid_codepoint(code)) return {0xFFFD, 0};
+  return {code, static_cast<size_t>(end - text.begin())};
+}
 
 bool repair_utf8(std::string_view text, std::string& out) {
-  const auto* p = reinterpret_cast<const uint8_t*>(text.data());
-  const size_t n = text.size();
-  size_t i = 0;
-  size_t good_from = 0;
-  bool broken = false;
-  const auto bad = [&](size_t length) {
-    if (!broken) {
-      out.clear();
-      broken = true;
-    }
-    out.append(text.substr(good_from, i - good_from));
-    out += "\xEF\xBF\xBD";
-    i += length;
-    good_from = i;
-  };
-  const auto continues = [&](size_t at) { return at < n && (p[at] & 0xC0) == 0x80; };
-  while (i < n) {
-    // Fast path: skip eight ASCII bytes at a time.
-    while (i + 8 <= n) {
-      uint64_t word;
-      std::memcpy(&word, p + i, 8);
-      if ((word & 0x8080808080808080ULL) != 0) break;
-      i += 8;
-    }
-    if (i >= n) break;
-    const uint8_t c = p[i];
-    if (c < 0x80) {
-      ++i;
-    } else if (c >= 0xC2 && c <= 0xDF) {
-      continues(i + 1) ? void(i += 2) : bad(1);
-    } else if (c >= 0xE0 && c <= 0xEF) {
-      const uint8_t low = c == 0xE0 ? 0xA0 : 0x80;
-      const bool surrogate = c == 0xED && i + 1 < n && p[i + 1] > 0x9F;
-      if (!continues(i + 1) || p[i + 1] < low) {
-        bad(1);
-      } else if (!continues(i + 2)) {
-        bad(2);
-      } else {
-        surrogate ? bad(3) : void(i += 3);
-      }
-    } else if (c >= 0xF0 && c <= 0xF4) {
-      const uint8_t low = c == 0xF0 ? 0x90 : 0x80;
-      const uint8_t high = c == 0xF4 ? 0x8F : 0xBF;
-      if (!continues(i + 1) || p[i + 1] < low || p[i + 1] > high) {
-        bad(1);
-      } else if (!continues(i + 2)) {
-        bad(2);
-      } else {
-        continues(i + 3) ? void(i += 4) : bad(3);
-      }
-    } else {
-      bad(1);
-    }
+  size_t good = well_formed_bytes(text);
+  if (good == text.size()) return false;
+  for (out.clear(); good < text.size(); good = well_formed_bytes(text)) {
+    out.append(text.substr(0, good)).append("\xEF\xBF\xBD");
+    text.remove_prefix(good + ill_formed_bytes(text.substr(good)));
   }
-  if (broken) out.append(text.substr(good_from));
-  return broken;
+  out.append(text);
+  return true;
 }
 
 std::string valid_utf8(std::string text) {
   std::string repaired;
   if (repair_utf8(text, repaired)) return repaired;
   return text;
-}
-
-size_t utf8_sequence_size(std::string_view s) {
-  const auto at = [&](size_t i) { return static_cast<uint8_t>(s[i]); };
-  const auto tail = [&](size_t n) {
-    if (s.size() < n) return false;
-    for (size_t i = 1; i < n; ++i) {
-      if ((at(i) & 0xc0) != 0x80) return false;
-    }
-    return true;
-  };
-  const uint8_t b = at(0);
-  if (b < 0x80) return 1;
-  if (b >= 0xc2 && b <= 0xdf) return tail(2) ? 2 : 0;
-  if (b >= 0xe0 && b <= 0xef) {
-    if (!tail(3) || (b == 0xe0 && at(1) < 0xa0) || (b == 0xed && at(1) > 0x9f)) return 0;
-    return 3;
-  }
-  if (b >= 0xf0 && b <= 0xf4) {
-    if (!tail(4) || (b == 0xf0 && at(1) < 0x90) || (b == 0xf4 && at(1) > 0x8f)) return 0;
-    return 4;
-  }
-  return 0;
 }
 
 size_t utf16_length(std::string_view text) {

@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <filesystem>
 #include <future>
 
 #include "core/base/check.h"
@@ -29,48 +28,14 @@ std::optional<HostPort> proxy_of(const HttpClient::Request& request) {
   return request.proxies.select(request.url.tls, request.url.host);
 }
 
-// Resolves a Location header (RFC 3986, section 5.2).
-std::optional<HttpUrl> resolve_location(HttpUrl base, std::string_view location) {
-  location = location.substr(0, location.find('#'));
-  if (location.starts_with("//")) return HttpUrl::parse((base.tls ? "https:" : "http:") + std::string(location));
-  if (const size_t end = location.find_first_of(":/?"); end != location.npos && location[end] == ':') {
-    return HttpUrl::parse(lower(location.substr(0, end)) + std::string(location.substr(end)));
-  }
-  if (location.starts_with('/')) {
-    base.path = location;
-    return base;
-  }
-  const size_t query = std::min(location.find('?'), location.size());
-  const auto directory = std::filesystem::path(base.path.substr(0, base.path.find('?'))).remove_filename();
-  base.path = (directory / location.substr(0, query)).lexically_normal().string() + std::string(location.substr(query));
-  return base;
-}
-
 }  // namespace
-
-std::optional<HttpUrl> HttpUrl::parse(std::string_view text) {
-  HttpUrl out;
-  out.tls = text.starts_with("https://");
-  if (!out.tls && !text.starts_with("http://")) return std::nullopt;
-  text.remove_prefix(out.tls ? 8 : 7);
-  const size_t slash = std::min(text.find_first_of("/?"), text.size());
-  const HostPortParts parts = split_host_port(text.substr(0, slash));
-  out.path = (text.substr(slash).starts_with('/') ? "" : "/") + std::string(text.substr(slash));
-  const auto port = parse_integer<uint16_t>(parts.port.value_or(out.tls ? "443" : "80"));
-  if (!port || parts.host.empty()) return std::nullopt;
-  out.host = parts.host;
-  out.port = *port;
-  return out;
-}
 
 std::string serialize_http_request(const HttpClient::Request& request) {
   using boost::beast::http::field;
   using boost::beast::http::string_body;
   using boost::beast::http::verb;
   const HttpUrl& url = request.url;
-  std::string host = url.host.contains(':') ? "[" + url.host + "]" : url.host;
-  // Omit the default port, as Java does, because identity providers derive the issuer name from this header.
-  if (url.port != (url.tls ? 443 : 80)) host += fmt::format(":{}", url.port);
+  const std::string host = url.authority();
 
   // A proxy needs the whole URL, unless it only provides a tunnel.
   const std::string target = !url.tls && proxy_of(request) ? "http://" + host + url.path : url.path;
@@ -107,7 +72,7 @@ std::optional<HttpClient::Request> redirected_request(HttpClient::Request reques
   if (request.redirects_max == 0 || location.empty() || (!repeats_request && (status < 300 || status > 303))) {
     return std::nullopt;
   }
-  auto url = resolve_location(request.url, location);
+  auto url = request.url.resolve(location);
   if (!url || url->tls != request.url.tls) return std::nullopt;
 
   const bool becomes_get = !request.body.empty() && !repeats_request;

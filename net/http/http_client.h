@@ -12,18 +12,10 @@
 #include "core/base/lifetime.h"
 #include "net/http/http_proxies.h"
 #include "net/http/http_response.h"
+#include "net/http/url.h"
 #include "net/stream.h"
 
 namespace kz::net {
-
-struct HttpUrl {
-  bool tls = false;
-  std::string host;
-  uint16_t port = 0;
-  std::string path;  // includes the query
-  // Returns nullopt unless the text is a valid http:// or https:// URL.
-  static std::optional<HttpUrl> parse(std::string_view text);
-};
 
 class HttpClient {
  public:

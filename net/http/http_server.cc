@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "core/text/url_encoding.h"
-
 namespace kz::net {
 namespace {
 
@@ -67,29 +65,6 @@ void serve_exchange(Reactor& reactor, const HttpServer::Handler& handler, const 
 }
 
 }  // namespace
-
-HttpRequest parse_target(std::string_view target) {
-  // The absolute form that proxies send: scheme://host/path.
-  if (const size_t scheme = target.find("://"); !target.starts_with('/') && scheme != std::string_view::npos) {
-    const size_t slash = target.find('/', scheme + 3);
-    target = slash == std::string_view::npos ? "/" : target.substr(slash);
-  }
-  target = target.substr(0, target.find('#'));
-  const size_t mark = target.find('?');
-  HttpRequest out{url_decode(target.substr(0, mark), false), {}};
-  if (mark == std::string_view::npos) return out;
-  std::string_view query = target.substr(mark + 1);
-  while (!query.empty()) {
-    const size_t end = std::min(query.find('&'), query.size());
-    const std::string_view pair = query.substr(0, end);
-    query.remove_prefix(std::min(end + 1, query.size()));
-    if (pair.empty()) continue;
-    const size_t eq = pair.find('=');
-    out.parameters.emplace(url_decode(pair.substr(0, eq), true),
-                           eq == std::string_view::npos ? "" : url_decode(pair.substr(eq + 1), true));
-  }
-  return out;
-}
 
 struct HttpServer::Impl : AsyncHttpServer {
   using AsyncHttpServer::AsyncHttpServer;

@@ -11,15 +11,11 @@
 #include "core/base/result.h"
 #include "core/base/time.h"
 #include "net/http/async_http_server.h"
+#include "net/http/url.h"
 #include "net/reactor.h"
 #include "net/tls/tls_handshake.h"
 
 namespace kz::net {
-
-struct HttpRequest {
-  std::string path;                               // decoded, without the query
-  std::map<std::string, std::string> parameters;  // decoded query parameters; the first value of a name wins
-};
 
 // The result of producing a piece of a streamed body: more follows, this was the last piece, or no data is ready yet.
 enum class HttpPiece : uint8_t { kMore, kLast, kPending };
@@ -54,7 +50,5 @@ class HttpServer {
  private:
   std::shared_ptr<Impl> impl_;
 };
-
-HttpRequest parse_target(std::string_view target);
 
 }  // namespace kz::net

@@ -67,11 +67,7 @@ HEAVY_HEADERS = {
     "CLI/": "cmd/cli/",
     "toml++/": ("cmd/cli/", "cmd/deploy/spec_syntax.h"),
     "google/protobuf/": "core/record_schema/protobuf",
-    "re2/": (
-        "core/admin/browse/record_filter.cc",
-        "core/broker/group/consumer/regex_resolver.cc",
-        "core/jmx/pattern.cc",
-    ),
+    "re2/": ("core/admin/browse/record_filter.cc", "core/kafka/topic_regex.cc", "core/jmx/pattern.cc"),
     "yaml.h": "core/jmx/yaml.cc",
 }
 BANNED_IN_CORE = {
@@ -189,7 +185,10 @@ def test_deployment_planning_does_no_io():
         f"{path} includes {header}"
         for path, header in INCLUDES
         if path.startswith(pure)
-        and (header == FILE_DESCRIPTOR or not header.startswith((*pure, "core/", "cmd/checks/", "cmd/certificates/descriptions.h")))
+        and (
+            header == FILE_DESCRIPTOR
+            or not header.startswith((*pure, "core/", "cmd/checks/", "cmd/certificates/descriptions.h"))
+        )
     ] == []
     assert [
         f"{path} includes <{header}>"

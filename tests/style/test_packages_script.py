@@ -47,7 +47,7 @@ class ImitatedSystem:
         for name, script in APT.items():
             self.add_program(name, script)
         offered = UNVERSIONED - set(absent)
-        offered |= {f"libboost{part}{version}-dev" for version in boosts for part in ("", "-json")}
+        offered |= {f"libboost{part}{version}-dev" for version in boosts for part in ("", "-json", "-url")}
         offered |= {f"{name}-{version}" for version in clangs for name in ("clang", "lld")}
         for name, packages in ("mirror", offered), ("lists", installed), ("installed", installed):
             (self.dir / name).write_text("".join(f"{package}\n" for package in packages))
@@ -72,12 +72,32 @@ def system(tmp_path):
 @pytest.mark.parametrize(
     "boosts, clangs, installed, expected",
     [
-        (["1.74", "1.81"], [14, 16, 19, 22], [], "clang-19 lld-19 libboost1.81-dev libboost-json1.81-dev"),
-        (["1.83", "1.88"], [17, 19, 22], [], "clang-19 lld-19 libboost1.83-dev libboost-json1.83-dev"),
-        (["1.74", "1.83"], [14, 18], [], "libboost1.83-dev libboost-json1.83-dev"),
-        (["1.90", "1.100"], [21, 20], [], "clang-20 lld-20 libboost1.90-dev libboost-json1.90-dev"),
-        (["1.83", "1.88"], [19], ["libboost1.88-dev"], "clang-19 lld-19 libboost-json1.88-dev"),
-        (["1.74", "1.81"], [], ["libboost-dev", "libboost1.74-dev"], "libboost1.81-dev libboost-json1.81-dev"),
+        (
+            ["1.74", "1.81"],
+            [14, 16, 19, 22],
+            [],
+            "clang-19 lld-19 libboost1.81-dev libboost-json1.81-dev libboost-url1.81-dev",
+        ),
+        (
+            ["1.83", "1.88"],
+            [17, 19, 22],
+            [],
+            "clang-19 lld-19 libboost1.83-dev libboost-json1.83-dev libboost-url1.83-dev",
+        ),
+        (["1.74", "1.83"], [14, 18], [], "libboost1.83-dev libboost-json1.83-dev libboost-url1.83-dev"),
+        (
+            ["1.90", "1.100"],
+            [21, 20],
+            [],
+            "clang-20 lld-20 libboost1.90-dev libboost-json1.90-dev libboost-url1.90-dev",
+        ),
+        (["1.83", "1.88"], [19], ["libboost1.88-dev"], "clang-19 lld-19 libboost-json1.88-dev libboost-url1.88-dev"),
+        (
+            ["1.74", "1.81"],
+            [],
+            ["libboost-dev", "libboost1.74-dev"],
+            "libboost1.81-dev libboost-json1.81-dev libboost-url1.81-dev",
+        ),
     ],
     ids=["Debian 12", "Debian 13", "only GCC", "future", "newer Boost is installed", "older Boost is installed"],
 )
@@ -89,7 +109,7 @@ def test_the_versions_are_those_that_apt_offers(system, boosts, clangs, installe
 
 
 def test_nothing_runs_as_root_if_all_is_installed(system):
-    system.add_apt([], [], [*UNVERSIONED, "libboost1.83-dev", "libboost-json1.83-dev"])
+    system.add_apt([], [], [*UNVERSIONED, "libboost1.83-dev", "libboost-json1.83-dev", "libboost-url1.83-dev"])
     assert system.run("packages.sh", "test") == ("", "")
 
 
@@ -108,7 +128,9 @@ def test_the_kdc_is_unpacked_once_because_its_packages_start_services(system):
 
 
 def test_the_kdc_needs_no_root(system):
-    system.add_apt([], [], [*(UNVERSIONED - {"krb5-kdc"}), "libboost1.83-dev", "libboost-json1.83-dev"])
+    system.add_apt(
+        [], [], [*(UNVERSIONED - {"krb5-kdc"}), "libboost1.83-dev", "libboost-json1.83-dev", "libboost-url1.83-dev"]
+    )
     system.add_program("id", "echo 1000")
     assert system.run("packages.sh", "test")[1].startswith("apt-get download ")
 

@@ -62,7 +62,7 @@ RULES = {
         r'"\[\{\}\]:\{\}"|"\[" \+ [\w.>-]*(host|ip|address) \+ "\]',
         ['fmt::format("[{}]:{}", host, port)', 'v6 ? "[" + e.host + "]" : e.host'],
         ['"[" + join(names, ", ") + "]"'],
-        {"core/text/host_port.cc": "the helper", "net/http/http_client.cc": "the Host header omits a default port"},
+        {"core/text/host_port.cc": "the helper", "net/http/url.cc": "the Host header omits a default port"},
     ),
     "join": Rule(
         "use join() or append_separated() of core/text/join.h",

@@ -107,8 +107,7 @@ std::expected<std::string, ToolError> decode_hmac(std::string text) {
                               : illegal != text.end() ? fmt::format("Illegal base64 character {:x}", *illegal)
                               : digits % 4 == 1       ? "Last unit does not have enough valid bits"
                                                       : "Input byte array has wrong 4-byte ending unit";
-  text.append((4 - digits % 4) % 4, '=');
-  if (const auto bytes = from_base64(text)) return *bytes;
+  if (const auto bytes = from_base64_optional_padding(text)) return *bytes;
   return std::unexpected(illegal_argument(problem, "--describe shows the HMAC of each token"));
 }
 

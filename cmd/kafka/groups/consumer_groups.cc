@@ -8,9 +8,9 @@
 #include "cmd/cli/command_line.h"
 #include "cmd/kafka/common/left_out.h"
 #include "cmd/kafka/common/value_errors.h"
-#include "cmd/kafka/groups/re2_syntax.h"
 #include "cmd/process/logging.h"
 #include "cmd/tool/java_text.h"
+#include "core/kafka/topic_regex.h"
 #include "core/text/join.h"
 #include "core/text/text.h"
 
@@ -157,7 +157,7 @@ int run_consumer_groups(const Invocation& invocation, const Parsed& given) {
     return usage_and_die(invocation, valid.error().text());
   }
   if (const auto regex = parsed.maybe("validate-regex")) {
-    const auto syntax = check_re2_syntax(*regex);
+    const auto syntax = kafka::TopicRegex::compile(*regex);
     Output out;
     out.line("The regular expression `" + *regex + "` is " +
              (syntax ? "valid." : "invalid: " + syntax.error().text() + "."));

@@ -115,8 +115,8 @@ constexpr Option kConsumerGroupsOptions[] = {
     {.name = "validate-regex",
      .kind = ArgKind::kString,
      .metavar = "String: regex",
-     .help = "Check the syntax of an RE2 regular expression, as used for topic subscriptions in Kafka 4. The check is "
-             "approximate and contacts no broker."},
+     .help = "Check the syntax of an RE2 regular expression, as used for topic subscriptions in Kafka 4. No broker "
+             "is contacted."},
     {.name = "verbose",
      .help = "With --describe --members: show the partitions assigned to each member.",
      .of_sub = "describe"},

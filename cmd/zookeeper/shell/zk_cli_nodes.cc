@@ -71,10 +71,8 @@ std::string hex_dump(std::string_view data) {
   return out + rule;
 }
 
-// Like Java's decoder, accepts text without padding.
 std::expected<std::string, CliError> decode_base64_argument(std::string text) {
-  if (!text.contains('=')) text.append((4 - text.size() % 4) % 4, '=');
-  auto data = from_base64(text);
+  auto data = from_base64_optional_padding(std::move(text));
   if (!data) return cli_error("set -b: the data is not valid Base64; encode it with `base64 -w0`");
   return std::move(*data);
 }

@@ -45,7 +45,7 @@ void submit_heartbeat(const std::shared_ptr<PendingHeartbeat>& pending, Caller c
   // heartbeat is submitted again with the result. The job outlives its connection, so it needs a memory reservation,
   // which also bounds the number of compiled expressions.
   if (!regex) return;
-  if (!pending->context->reserve(RegexResolver::kMemoryBytes)) {
+  if (!pending->context->reserve(kafka::TopicRegex::kMemoryBytes)) {
     return pending->context->respond(
         heartbeat_error(kafka::ErrorCode::kCoordinatorLoadInProgress, "The memory for requests is in use"));
   }

@@ -8,6 +8,7 @@
 #include <optional>
 
 #include "core/text/text.h"
+#include "core/text/unicode.h"
 
 namespace kz::zk {
 namespace {
@@ -23,15 +24,9 @@ std::string md5(std::string_view data) {
 // A string that fits ISO 8859-1 is hashed in that encoding (RFC 2831, 2.1.2.1).
 std::string hashed_form(const std::string& utf8) {
   std::string out;
-  for (size_t i = 0; i < utf8.size(); ++i) {
-    const auto byte = static_cast<uint8_t>(utf8[i]);
-    if (byte < 0x80) {
-      out += utf8[i];
-    } else if ((byte == 0xc2 || byte == 0xc3) && i + 1 < utf8.size()) {
-      out += static_cast<char>((byte & 3) << 6 | (static_cast<uint8_t>(utf8[++i]) & 0x3f));
-    } else {
-      return utf8;
-    }
+  for (const char32_t code : decode_utf8(utf8)) {
+    if (code > 0xff) return utf8;
+    out += static_cast<char>(code);
   }
   return out;
 }

@@ -3,13 +3,14 @@
 #pragma once
 #include <cstdint>
 #include <functional>
-#include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "core/base/failure.h"
 #include "core/broker/metadata_image.h"
+#include "core/kafka/topic_regex.h"
 
 namespace kz::broker {
 
@@ -29,12 +30,9 @@ struct ResolvedRegex {
 // Not thread-safe, but consecutive calls may come from different threads.
 class RegexResolver {
  public:
-  static constexpr size_t kMemoryBytes = 1 << 20;  // the limit for the compiled expression
-
   // `authorized` tells whether the subscriber may describe a topic. Read `acls_version` before it is first called.
   RegexResolver(std::string regex, MetadataImagePtr image, uint64_t acls_version,
                 std::function<bool(std::string_view topic)> authorized);
-  ~RegexResolver();
 
   // Does some milliseconds of work. Returns true if there is more to do.
   bool step();
@@ -42,14 +40,11 @@ class RegexResolver {
   Fallible<ResolvedRegex> take_result();
 
  private:
-  struct Program;
-
   const MetadataImagePtr image_;
   const std::function<bool(std::string_view)> authorized_;
   MetadataImage::Topics::const_iterator next_;
-  std::unique_ptr<Program> program_;  // null before the first step
+  std::optional<Fallible<kafka::TopicRegex>> regex_;  // null before the first step
   ResolvedRegex resolved_;
-  std::string error_;
 };
 
 }  // namespace kz::broker

@@ -5,8 +5,8 @@
 #include "cmd/kafka/common/option_rules.h"
 #include "cmd/kafka/groups/consumer_groups.h"
 #include "cmd/kafka/groups/java_time.h"
-#include "cmd/kafka/groups/re2_syntax.h"
 #include "cmd/kafka/groups/reset_plan.h"
+#include "core/kafka/topic_regex.h"
 #include "tests/unit/failure_text.h"
 
 namespace kz::cmd {
@@ -69,16 +69,16 @@ TEST_CASE("a reset plan round-trips through CSV") {
 TEST_CASE("regular expressions of RE2") {
   // RE2/J 1.8 accepts and rejects the same patterns.
   for (const char* valid :
-       {"", "orders-.*", "(?i)a{2,}?|[^[:alpha:]\\d-]", "\\Q(\\E\\x{41}\\p{Greek}", "(?P<n>a)", "a{,2}"}) {
+       {"", "orders-.*", "(?i)a{2,}?|[^[:alpha:]\\d-]", "\\Q(\\E\\x{41}\\p{Greek}", "(?P<n>a)", "(?<n>a)", "a{,2}"}) {
     CAPTURE(valid);
-    CHECK(check_re2_syntax(valid));
+    CHECK(kafka::TopicRegex::compile(valid));
   }
-  CHECK(failure_text(check_re2_syntax("(?=a)")) == "invalid or unsupported Perl syntax");
-  CHECK(failure_text(check_re2_syntax("(a)\\1")) == "invalid escape sequence");
-  CHECK(failure_text(check_re2_syntax("a*+")) == "invalid nested repetition operator");
-  for (const char* invalid : {"*", "(a", "[a", "[b-a]", "a\\"}) {
+  CHECK(failure_text(kafka::TopicRegex::compile("(?=a)")) == "invalid or unsupported Perl syntax");
+  CHECK(failure_text(kafka::TopicRegex::compile("(a)\\1")) == "invalid escape sequence");
+  CHECK(failure_text(kafka::TopicRegex::compile("a*+")) == "invalid nested repetition operator");
+  for (const char* invalid : {"*", "(a", "[a", "[b-a]", "\\p{Nonsense}", "a{1001}", "(?<=a>b)", "a\\"}) {
     CAPTURE(invalid);
-    CHECK(!check_re2_syntax(invalid));
+    CHECK(!kafka::TopicRegex::compile(invalid));
   }
 }
 

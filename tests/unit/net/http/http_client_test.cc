@@ -5,6 +5,18 @@
 
 namespace kz::net {
 
+TEST_CASE("a URL needs an HTTP scheme, a host and a valid port, and its path cannot break the request line") {
+  for (const char* text :
+       {"", "h:80", "ftp://h/", "http://", "http://:80", "http://h:", "http://h:65536", "http://h:x", "http://a b/",
+        "http://user@h/", "http://[::1", "http:/h", "http://h:80x", "http://[::1]x", "http://h%0Ax"}) {
+    CHECK_MESSAGE(!HttpUrl::parse(text), text);
+  }
+  CHECK(HttpUrl::parse("http://my_host?a=%41#b")->path == "/?a=%41");
+  CHECK(HttpUrl::parse("http://h/a b\r\n")->path == "/a%20b%0D%0A");
+  CHECK(HttpUrl::parse("http://10.0.0.1.example.com:81")->authority() == "10.0.0.1.example.com:81");
+  CHECK(HttpUrl::parse("https://[::1]")->host == "::1");
+}
+
 TEST_CASE("an HTTP request without a body is a GET, and its Host header omits the default port") {
   HttpClient::Request request;
   request.url = HttpUrl::parse("https://idp.test:443/keys?realm=a").value();
@@ -44,6 +56,7 @@ TEST_CASE("a redirect keeps the scheme, and only status 307 on the same server k
   CHECK(next(307, "/b") == "none");
   post.redirects_max = 1;
   CHECK(next(307, "/b?c=d:e#f") == "idp.test:443/b?c=d:e form secret");
+  CHECK(next(307, "/b%2Fc") == "idp.test:443/b%2Fc form secret");
   CHECK(next(307, "b") == "idp.test:443/a/b form secret");
   CHECK(next(307, "../b/?c=/../") == "idp.test:443/b/?c=/../ form secret");
   CHECK(next(307, "HTTPS://IDP.test/b") == "IDP.test:443/b form secret");

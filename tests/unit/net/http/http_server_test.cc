@@ -28,6 +28,16 @@ TEST_CASE("a request target is split into a path and query parameters") {
   CHECK(parse_target("http://host:1/metrics#x").path == "/metrics");
   CHECK(parse_target("http://host").path == "/");
   CHECK(parse_target("").path.empty());
+  CHECK(parse_target("//a/b").path == "//a/b");
+  CHECK(parse_target("http://[/metrics").path == "http://[/metrics");
+}
+
+TEST_CASE("a request target may contain characters that browsers and curl do not escape") {
+  const HttpRequest r = parse_target("/é|%zz?name[]=up&q={\"a\":\"=?\"}&rate=100%");
+  CHECK(r.path == "/é|%zz");
+  CHECK(r.parameters.at("name[]") == "up");
+  CHECK(r.parameters.at("q") == R"({"a":"=?"})");
+  CHECK(r.parameters.at("rate") == "100%");
 }
 
 TEST_CASE("invalid percent escapes are left unchanged") {
