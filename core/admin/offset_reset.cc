@@ -1,5 +1,7 @@
 #include "core/admin/offset_reset.h"
 
+#include <fmt/format.h>
+
 #include <boost/json.hpp>
 #include <set>
 #include <utility>
@@ -93,8 +95,10 @@ class OffsetResolver {
 
   Task<AdminResult<GroupOffsets>> relative_offsets() {
     const ResetKind kind = options_.target.kind;
-    KZ_CO_TRY(const auto committed, co_await current_group_offsets(client_, options_.group, options_.coordinator));
-    std::map<TopicPartition, int64_t> positions(committed.begin(), committed.end());
+    if (!options_.committed) {
+      KZ_CO_TRY(options_.committed, co_await current_group_offsets(client_, options_.group, options_.coordinator));
+    }
+    CommittedOffsets positions(options_.committed->begin(), options_.committed->end());
     // kCurrent keeps a negative offset, because the log end offset would make the group skip records.
     if (kind != ResetKind::kCurrent)
       std::erase_if(positions, [](const auto& entry) { return !committed_position(entry.second); });
@@ -161,24 +165,36 @@ Task<AdminResult<GroupReset>> plan_group_reset(Client& client, const ResetOffset
   GroupReset skipped{GroupReset::Skip::kActive, description.state};
   if (description.exists() && description.state != "Empty") co_return std::move(skipped);
   ResolveOffsetsOptions resolve{group, description.coordinator.id, {}, {options.target.kind, options.target.value}};
+  KZ_CO_TRY(const auto committed, co_await current_group_offsets(client, group, description.coordinator.id));
+  resolve.committed = committed;
   if (options.target.kind == ResetKind::kListed) {
     const auto listed = options.target.listed.find(group);
     skipped.skip = GroupReset::Skip::kNotListed;
     if (listed == options.target.listed.end()) co_return std::move(skipped);
     resolve.target.listed.insert(*listed);
+    resolve.partitions = partitions_with_offset(listed->second);
   } else if (options.all_topics) {
-    KZ_CO_TRY(const auto committed, co_await current_group_offsets(client, group, description.coordinator.id));
     resolve.partitions = partitions_with_offset(committed);
   } else {
     KZ_CO_TRY(resolve.partitions, co_await expand_reset_selection(client, options.selection));
   }
+  // Apache's tool waits for the leader of a partition that does not exist.
+  if (!options.all_topics && !resolve.partitions.empty() && !client.calls().client().config().apache_messages) {
+    KZ_CO_RETURN_IF_ERROR(co_await verify_partitions(client, resolve.partitions));
+  }
   KZ_CO_TRY(auto reset, co_await resolve_offsets(client, std::move(resolve)));
+  reset.before.insert(committed.begin(), committed.end());
   reset.state = description.state;
   if (options.all_topics && !description.exists() && reset.offsets.empty()) reset.skip = GroupReset::Skip::kNoSuchGroup;
   co_return std::move(reset);
 }
 
 }  // namespace
+
+std::optional<int64_t> GroupReset::old_offset(const TopicPartition& tp) const {
+  const auto found = before.find(tp);
+  return found == before.end() ? std::nullopt : std::optional(found->second);
+}
 
 bool is_missing_commit(const AdminError& error) {
   return error.code == AdminErrc::kInvalidArgument && error.kafka_error == kafka::ErrorCode::kOffsetNotAvailable;
@@ -205,6 +221,25 @@ Task<ByGroup<GroupReset>> plan_offset_reset(Client& client, ResetOffsetsOptions 
   co_return std::move(plan);
 }
 
+Task<AdminResult<void>> verify_offset_reset(Client& client, GroupResets plan) {
+  GroupSet groups;
+  for (const auto& entry : plan) groups.emplace(entry.first, client::kNoNode);
+  const auto fetched = co_await fetch_committed_offsets(client, std::move(groups));
+  const auto text = [](std::optional<int64_t> offset) { return offset ? std::to_string(*offset) : "none"; };
+  for (const auto& [group, committed] : fetched) {
+    if (!committed) co_return std::unexpected(committed.error());
+    const GroupReset current{.before = {committed->begin(), committed->end()}};
+    for (const auto& [tp, offset] : plan[group].offsets) {
+      const auto was = plan[group].old_offset(tp), now = current.old_offset(tp);
+      if (now == was || now == offset) continue;
+      co_return std::unexpected(AdminError::illegal_state(
+          fmt::format("the offset of group '{}' for {} was {} and is now {}, so nothing was reset", group, tp.text(),
+                      text(was), text(now))));
+    }
+  }
+  co_return AdminResult<void>();
+}
+
 Task<ByGroup<void>> apply_offset_reset(Client& client, OffsetsByGroup offsets) {
   ByGroup<void> results;
   for (auto& entry : offsets) {
@@ -220,6 +255,7 @@ void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const New
   json = boost::json::object{{"group", row.group},
                              {"topic", row.partition.topic},
                              {"partition", row.partition.partition},
+                             {"old_offset", boost::json::value_from(row.old_offset)},
                              {"new_offset", row.offset}};
 }
 

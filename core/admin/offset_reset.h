@@ -5,6 +5,7 @@
 #include <boost/json/value_from.hpp>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -14,6 +15,7 @@
 namespace kz::admin {
 
 using OffsetsByGroup = std::map<std::string, GroupOffsets>;
+using CommittedOffsets = std::map<TopicPartition, int64_t>;
 
 // The position to which offsets are reset. Explicit and shifted offsets are clamped to the range of the log.
 struct ResetTarget {
@@ -56,6 +58,9 @@ struct GroupReset {
   GroupOffsets offsets{};  // in the order of the selected partitions; empty if the group is skipped
   std::vector<TopicPartition> without_record{};  // kTimestamp: the partitions that fell back to the log end
   std::vector<ClampedOffset> clamped{};
+  CommittedOffsets before{};  // all offsets of the group; set by plan_offset_reset() only
+
+  std::optional<int64_t> old_offset(const TopicPartition& tp) const;
 };
 
 struct ResetOffsetsOptions {
@@ -72,12 +77,16 @@ struct ResolveOffsetsOptions {
   BrokerId coordinator = client::kNoNode;  // optional
   std::vector<TopicPartition> partitions{};
   ResetTarget target{};
-  Topics metadata{};            // optional; recent metadata saves requests
-  bool read_committed = false;  // the log ends at the last stable offset
+  Topics metadata{};                        // optional; recent metadata saves requests
+  bool read_committed = false;              // the log ends at the last stable offset
+  std::optional<GroupOffsets> committed{};  // the basis of a shift; fetched if absent
 };
 // Computes the new offsets of one group without checking whether it has members.
 Task<AdminResult<GroupReset>> resolve_offsets(Client& client, ResolveOffsetsOptions options);
 
+using GroupResets = std::map<std::string, GroupReset>;
+// Fails with kIllegalState if an offset is neither the one that the plan has seen nor the one that it commits.
+Task<AdminResult<void>> verify_offset_reset(Client& client, GroupResets plan);
 // Commits the offsets in order of the group ids, skipping groups without offsets. Stops at the first error, which is
 // then the last entry of the result. Earlier groups are not rolled back.
 Task<ByGroup<void>> apply_offset_reset(Client& client, OffsetsByGroup offsets);
@@ -86,9 +95,10 @@ Task<ByGroup<void>> apply_offset_reset(Client& client, OffsetsByGroup offsets);
 struct NewOffsetRow {
   const std::string& group;
   const TopicPartition& partition;
+  std::optional<int64_t> old_offset;
   int64_t offset;
 };
-// {"group", "topic", "partition", "new_offset"}
+// {"group", "topic", "partition", "old_offset", "new_offset"}
 void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const NewOffsetRow& row);
 
 }  // namespace kz::admin

@@ -1,5 +1,6 @@
 // Implements `kz consumer-groups --reset-offsets`. Source: ConsumerGroupCommand.scala @ 3.4.0.
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <utility>
@@ -156,6 +157,7 @@ Done check_new_group(Tool& tool, const std::string& group) {
 }
 
 struct PlannedReset {
+  admin::GroupResets groups;
   ResetPlan offsets;
   bool skipped_group = false;
 };
@@ -189,20 +191,23 @@ std::expected<PlannedReset, ToolError> plan_reset(Tool& tool) {
     }
     print_reset_notices(tool, group, *reset);
     out.skipped_group = out.skipped_group || reset->skip != admin::GroupReset::Skip::kNo;
-    out.offsets[group] = std::move(reset->offsets);
+    out.offsets[group] = reset->offsets;
+    if (!reset->offsets.empty()) out.groups[group] = std::move(*reset);
   }
   return out;
 }
 
-void print_plan(Tool& tool, const ResetPlan& plan) {
-  if (tool.format != Format::kClassic) {
-    static constexpr Column kColumns[] = {{"group"}, {"topic"}, {"partition"}, {"new_offset"}};
-    Rows rows(tool.format, kColumns);
-    for (const auto& [group, offsets] : plan) {
-      for (const auto& [tp, offset] : offsets) rows.add_object(admin::NewOffsetRow{group, tp, offset});
-    }
-    return rows.print(tool.out);
+void print_reset_rows(Output& out, Format format, const admin::GroupResets& plan) {
+  static constexpr Column kColumns[] = {{"group"}, {"topic"}, {"partition"}, {"old_offset"}, {"new_offset"}};
+  Rows rows(format, kColumns);
+  for (const auto& [group, reset] : plan) {
+    for (const auto& [tp, offset] : reset.offsets)
+      rows.add_object(admin::NewOffsetRow{group, tp, reset.old_offset(tp), offset});
   }
+  rows.print(out);
+}
+
+void print_classic_plan(Tool& tool, const ResetPlan& plan) {
   const auto row = [&](const auto& group, const auto& topic, const auto& partition, const auto& offset) {
     tool.out.line(fmt::format("{:<30} {:<30} {:<10} {:<15}", group, topic, partition, offset));
   };
@@ -248,13 +253,25 @@ Done apply_reset(Tool& tool, const ResetPlan& plan) {
 std::expected<int, ToolError> reset_group_offsets(Tool& tool) {
   KZ_TRY(const PlannedReset plan, plan_reset(tool));
   if (const std::string action = reset_action(plan.offsets); tool.options.has("execute") && !action.empty()) {
+    const bool asks = tool.invocation.by_own_name() && !tool.options.has("yes") && isatty(0) == 1 && isatty(2) == 1;
+    if (asks) {
+      tool.out.flush();
+      Output terminal(STDERR_FILENO);
+      print_reset_rows(terminal, Format::kTable, plan.groups);
+    }
     if (const auto status = tool.confirm(action)) return *status;
+    if (asks) {
+      const auto verified = tool.session.run(admin::verify_offset_reset, plan.groups);
+      if (!verified) return std::unexpected(message_only_error(verified.error().message, "run the command again"));
+    }
     KZ_RETURN_IF_ERROR(apply_reset(tool, plan.offsets));
   }
   if (tool.options.has("export")) {
     tool.out.line(csv_of(plan.offsets, tool.options.all("group").size() != 1));
+  } else if (tool.format == Format::kClassic) {
+    print_classic_plan(tool, plan.offsets);
   } else {
-    print_plan(tool, plan.offsets);
+    print_reset_rows(tool.out, tool.format, plan.groups);
   }
   return plan.skipped_group && tool.strict() ? 1 : 0;
 }

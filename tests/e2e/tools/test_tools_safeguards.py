@@ -266,7 +266,9 @@ def test_a_reset_plan_may_have_spaces_after_its_commas(dev, topic, tmp_path):
         return dev.tool("consumer-groups", *words, check=check)
 
     for line in f"{topic}, 0, 0 ", f"g, {topic}, 0, 0":
-        assert json.loads(reset(line).stdout) == [dict(group="g", topic=topic, partition=0, new_offset=0)]
+        assert json.loads(reset(line).stdout) == [
+            dict(group="g", topic=topic, partition=0, old_offset=None, new_offset=0)
+        ]
     assert "is not TOPIC,PARTITION,OFFSET" in reset(f"{topic}, 0, 1 2", check=1).stderr
 
 
