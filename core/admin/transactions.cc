@@ -1,5 +1,7 @@
 #include "core/admin/transactions.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <boost/json.hpp>
 #include <map>
@@ -7,6 +9,7 @@
 #include <utility>
 
 #include "core/admin/topics.h"
+#include "core/kafka/internal_topics.h"
 #include "core/kafka/message/describe_producers.h"
 #include "core/kafka/message/describe_transactions.h"
 #include "core/kafka/message/init_producer_id.h"
@@ -129,6 +132,11 @@ Task<AdminResult<HangingTransactions>> find_idle_transactions(Client& client, Fi
   const auto described = co_await describe_producers(client, std::move(query));
   HangingTransactions out;
   for (const auto& [tp, producers] : described) {
+    if (!producers && options.left_out != nullptr && producers.error().code != AdminErrc::kAuthorization &&
+        producers.error().code != AdminErrc::kUnsupportedApi) {
+      options.left_out->emplace(tp, producers.error());
+      continue;
+    }
     if (!producers) {
       const std::string broker =
           options.broker ? "Optional[" + std::to_string(*options.broker) + "]" : "Optional.empty";
@@ -209,6 +217,19 @@ Task<AdminResult<TransactionListings>> list_transactions(Client& client, ListTra
     if (described->duration_ms > options.longer_than_ms) long_running.push_back(std::move(t));
   }
   co_return std::move(long_running);
+}
+
+Task<AdminResult<void>> check_transaction_coordinators(Client& client) {
+  std::vector<std::string> names(1, std::string(kafka::kTransactionsTopic));
+  const auto topics = co_await describe_topics(client, std::move(names));
+  if (!topics || topics->empty()) co_return AdminResult<void>();
+  const client::Partitions& partitions = topics->begin()->second.partitions;
+  const auto offline = std::ranges::count_if(partitions, [](const auto& p) { return p.second.leader < 0; });
+  if (offline == 0) co_return AdminResult<void>();
+  co_return std::unexpected(
+      AdminError::of(ErrorCode::kCoordinatorNotAvailable,
+                     fmt::format("{} of {} partitions of {} are offline, so their transactions are unknown", offline,
+                                 partitions.size(), kafka::kTransactionsTopic)));
 }
 
 Task<AdminResult<TransactionDescription>> describe_transaction(Client& client, std::string transactional_id) {
@@ -293,13 +314,21 @@ Task<AdminResult<std::vector<TopicPartition>>> partitions_to_search(Client& clie
 Task<AdminResult<HangingTransactions>> find_hanging_transactions(Client& client, FindHangingOptions options) {
   // A broker without partitions may not exist, and a request to it would only time out.
   if (options.partitions.empty()) co_return HangingTransactions();
+  auto* const left_out = options.left_out;
   KZ_CO_TRY(auto candidates, co_await find_idle_transactions(client, std::move(options)));
   if (candidates.empty()) co_return std::move(candidates);
   std::set<int64_t> producer_ids;
   for (const HangingTransaction& t : candidates) producer_ids.insert(t.producer.producer_id);
   KZ_CO_TRY(const auto registered, co_await registered_txn_partitions(client, std::move(producer_ids)));
+  AdminResult<void> coordinators;
+  if (left_out != nullptr) coordinators = co_await check_transaction_coordinators(client);
   std::erase_if(candidates, [&](const HangingTransaction& t) {
     const auto found = registered.find(t.producer.producer_id);
+    // Its coordinator may end it when it returns.
+    if (found == registered.end() && !coordinators) {
+      left_out->emplace(t.partition, coordinators.error());
+      return true;
+    }
     return found != registered.end() && found->second.contains(t.partition);
   });
   const int64_t now_ms = client.now().wall_ms;

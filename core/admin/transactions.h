@@ -37,6 +37,10 @@ struct ListTransactionsOptions {
 // the client, because older brokers lack these filters. Fails with kInvalidPattern if the pattern does not compile.
 Task<AdminResult<std::vector<TransactionListing>>> list_transactions(Client& client, ListTransactionsOptions options);
 
+// Fails with COORDINATOR_NOT_AVAILABLE if a partition of __transaction_state is offline. No broker lists its
+// transactions. Succeeds if that cannot be determined.
+Task<AdminResult<void>> check_transaction_coordinators(Client& client);
+
 struct TransactionDescription {
   std::string transactional_id;
   BrokerId coordinator = -1;
@@ -100,6 +104,8 @@ struct FindHangingOptions {
   std::vector<TopicPartition> partitions{};
   std::optional<BrokerId> broker{};  // query this broker's replicas instead of the leaders
   int64_t idle_minutes_min = 15;     // transactions with a more recent record are not examined
+  // If set, receives the partitions that cannot be checked, which then do not fail the search. Must outlive the task.
+  std::map<TopicPartition, AdminError>* left_out = nullptr;
 };
 Task<AdminResult<std::vector<HangingTransaction>>> find_hanging_transactions(Client& client,
                                                                              FindHangingOptions options);

@@ -165,7 +165,13 @@ std::expected<int, ToolError> show_transactions(Tool& tool) {
   if (!listed) return request_failed("Failed to list transactions", listed.error());
   LeftOut left_out;
   for (const auto& [broker, error] : silent) left_out.report(tool, "the transactions", broker, error);
-  const int status = left_out.any() ? 1 : 0;
+  int status = left_out.any() ? 1 : 0;
+  if (tool.invocation.by_own_name()) {
+    if (const auto coordinators = tool.session.run(admin::check_transaction_coordinators); !coordinators) {
+      fmt::print(stderr, "kz transactions: {}\n", coordinators.error().message);
+      status = 1;
+    }
+  }
   static constexpr Column kColumns[] = {{"transactional_id"}, {"coordinator_id"}, {"producer_id"}, {"state"}};
   if (tool.format != Format::kClassic) return std::max(print_results(tool, kColumns, *listed), status);
   std::vector<std::vector<std::string>> table;
@@ -251,11 +257,16 @@ std::expected<int, ToolError> show_hanging_transactions(Tool& tool) {
     if (tool.strict()) return std::unexpected(message_only_error(*missing));
     hint(*missing);
   }
+  std::map<TopicPartition, admin::AdminError> unchecked;
   const auto hanging = tool.session.run(admin::find_hanging_transactions,
                                         {.partitions = std::move(partitions),
                                          .broker = broker,
-                                         .idle_minutes_min = tool.options.number("max-transaction-timeout")});
+                                         .idle_minutes_min = tool.options.number("max-transaction-timeout"),
+                                         .left_out = tool.invocation.by_own_name() ? &unchecked : nullptr});
   if (!hanging) return operation_failed(hanging.error());
+  LeftOut left_out;
+  for (const auto& [tp, error] : unchecked) left_out.report(tool, tp, error);
+  const int status = left_out.any() ? 1 : 0;
   static constexpr Column kColumns[] = {{"topic"},
                                         {"partition"},
                                         {"producer_id"},
@@ -264,7 +275,7 @@ std::expected<int, ToolError> show_hanging_transactions(Tool& tool) {
                                         {"transaction_start_offset"},
                                         {"last_timestamp"},
                                         {"minutes"}};
-  if (tool.format != Format::kClassic) return print_results(tool, kColumns, *hanging);
+  if (tool.format != Format::kClassic) return std::max(print_results(tool, kColumns, *hanging), status);
   std::vector<std::vector<std::string>> table;
   for (const auto& [tp, p, idle_minutes] : *hanging) {
     table.push_back({tp.topic, std::to_string(tp.partition), std::to_string(p.producer_id),
@@ -276,7 +287,7 @@ std::expected<int, ToolError> show_hanging_transactions(Tool& tool) {
                  {"Topic", "Partition", "ProducerId", "ProducerEpoch", "CoordinatorEpoch", "StartOffset",
                   "LastTimestamp", "Duration(min)"},
                  table);
-  return 0;
+  return status;
 }
 
 std::expected<admin::AbortTransactionSpec, ToolError> transaction_to_abort(Tool& tool) {
