@@ -1,9 +1,9 @@
 #include "cmd/dev/dev_groups.h"
 
 #include "cmd/dev/cluster/dev_broker.h"
+#include "core/admin/browse/record_lag.h"
 #include "core/broker/group/coordinator.h"
 #include "core/kafka/consumer_protocol.h"
-#include "core/kafka/record/batch.h"
 #include "core/text/join.h"
 
 namespace kz::dev {
@@ -160,36 +160,23 @@ Fallible<void> check_positions(DevCluster& cluster, const std::string& group, co
 
 enum class AbortedRecords : uint8_t { kCounted, kSkipped };
 
-// Counts the records from `position` on, without transaction markers. Those of open transactions count. When it has
-// found more than `enough`, or cannot read on, it takes every remaining offset for a record.
-int64_t count_records(PartitionLog& log, Offset position, AbortedRecords aborted_records, int64_t enough) {
-  const Offset end = log.log_end_offset();
-  int64_t count = 0;
-  while (position < end && count <= enough) {
-    auto read = log.read_committed(position, kLagReadBytes, end, ReadLimit::kAtLeastOneBatch);
+// Reads the log directly, because a client's fetches would be subject to faults and count as traffic. The records of
+// open transactions count. It stops reading when it has found more than `enough`.
+int64_t count_records(PartitionLog& log, std::optional<Offset> committed, AbortedRecords aborted, int64_t enough) {
+  admin::UnreadRecords unread(committed, log.log_start_offset(), log.log_end_offset());
+  client::RecordReader reader(false);
+  while (unread.position < unread.end) {
+    const auto read = log.read_committed(unread.position, kLagReadBytes, unread.end, ReadLimit::kAtLeastOneBatch);
     if (!read) break;
     const auto records = read_into_memory(read->records);
     if (!records) break;
-    if (aborted_records == AbortedRecords::kCounted) read->aborted.clear();
-
-    const Offset start = position;
-    kafka::BatchIterator batches(records->bytes());
-    while (const auto bytes = batches.next()) {
-      const kafka::BatchView batch(*bytes);
-      if (batch.magic() != 2) break;
-      const auto covers_batch = [&](const AbortedTxn& txn) {
-        return txn.producer_id == batch.producer_id() && txn.first_offset <= batch.last_offset();
-      };
-      if (batch.control()) {
-        std::erase_if(read->aborted, covers_batch);
-      } else if (!batch.transactional() || std::ranges::none_of(read->aborted, covers_batch)) {
-        count += std::min<int64_t>(batch.count(), batch.last_offset() + 1 - position);
-      }
-      position = batch.last_offset() + 1;
-    }
-    if (position == start) break;
+    const Offset next = client::end_of_records(records->bytes(), unread.position);
+    client::FetchedChunk chunk{{}, *records, unread.position, next, aborted == AbortedRecords::kSkipped, {}};
+    for (const AbortedTxn& txn : read->aborted) chunk.aborted.emplace_back(txn.producer_id, txn.first_offset);
+    std::ranges::sort(chunk.aborted, {}, &std::pair<int64_t, Offset>::second);
+    if (next == chunk.from || !unread.count(reader, chunk, [&] { return unread.counted <= enough; })) break;
   }
-  return count + std::max<int64_t>(end - position, 0);
+  return unread.lag();
 }
 
 // Only a member with isolation.level=read_uncommitted will read the records of aborted transactions.
@@ -200,7 +187,7 @@ AbortedRecords aborted_records_for(DevCluster& cluster, const GroupStatus& statu
   return skipped ? AbortedRecords::kSkipped : AbortedRecords::kCounted;
 }
 
-// It covers whole topics. A partition without a committed offset counts from the start of its log.
+// It covers whole topics, like `kz lag`.
 Fallible<void> check_lag(DevCluster& cluster, const std::string& group, const GroupStatus& status, int64_t lag_max) {
   std::set<std::string> topics = status.topics;
   for (const auto& [partition, offset] : status.committed) topics.insert(partition.topic);
@@ -216,8 +203,7 @@ Fallible<void> check_lag(DevCluster& cluster, const std::string& group, const Gr
     std::optional<int64_t> lag;
     cluster.with_broker(leader, [&](DevBroker& b) {
       const auto replica = b.services().broker.replicas().find(partition.topic, partition.partition);
-      if (!replica) return;
-      lag = count_records(replica->log(), std::max(position, replica->log().log_start_offset()), aborted, lag_max);
+      if (replica) lag = count_records(replica->log(), admin::committed_position(position), aborted, lag_max);
     });
     if (!lag) return failure(partition.text() + " has no running leader");
     if (*lag <= 0) continue;

@@ -72,13 +72,13 @@ void diagnose_replication_links(const ClusterStatus& s, Findings& out) {
 }
 
 // One warning for each group, and for each transaction that a group waits for.
-void add_stalled_groups(const ClusterStatus& status, Findings& out) {
+void add_group_warnings(const ClusterStatus& status, Findings& out) {
   const auto add = [&](const char* code, const StalledPartition& s, boost::json::object arguments) {
     arguments.insert({{"group", s.group}, {"topic", s.partition.topic}, {"partition", s.partition.partition}});
     out.push_back({Level::kWarning, code, "", std::move(arguments)});
   };
   std::map<std::string, std::vector<const StalledPartition*>> stuck;
-  for (const StalledPartition& s : status.stalled_partitions) {
+  for (const StalledPartition& s : status.group_progress.stalled) {
     if (!s.transaction) {
       stuck[s.group].push_back(&s);
       continue;
@@ -91,9 +91,15 @@ void add_stalled_groups(const ClusterStatus& status, Findings& out) {
     const StalledPartition& first = *partitions.front();
     add("group_stalled", first,
         {{"seconds", status.stall_window.count()},
-         {"offset", first.committed},
+         {"offset", boost::json::value_from(first.committed)},
          {"member", first.member},
          {"more", partitions.size() - 1}});
+  }
+  for (const RebalancingGroup& g : status.group_progress.rebalancing) {
+    out.push_back({Level::kWarning,
+                   "group_rebalancing",
+                   "",
+                   {{"group", g.group}, {"member", g.member}, {"count", g.departures}, {"seconds", g.seconds}}});
   }
 }
 
@@ -250,7 +256,7 @@ std::vector<Diagnosis> find_warnings(const ClusterStatus& status) {
       out.push_back(disk_usage_finding(Level::kWarning, dir));
   }
   add_stalled_work(status, Level::kWarning, out);
-  add_stalled_groups(status, out);
+  add_group_warnings(status, out);
   return {out.begin(), out.end()};
 }
 
@@ -362,8 +368,11 @@ boost::json::object status_json(const ClusterStatus& status, const CompleteComma
     zookeeper.push_back(
         object{{"address", server.address}, {"mode", server.mode.empty() ? value() : value(server.mode)}});
   }
-  for (const LagSummary& g : status.groups) {
-    groups.push_back(object{{"group", g.group}, {"state", g.state}, {"lag", value_from(g.lag)}});
+  for (const GroupRecordLag& g : status.groups) {
+    groups.push_back(object{{"group", g.group},
+                            {"state", g.description.state},
+                            {"lag", value_from(g.lag.records)},
+                            {"lag_estimated", g.lag.estimated}});
   }
   for (const LogDirHealth& dir : status.log_dirs) {
     log_dirs.push_back(object{{"broker", dir.broker},

@@ -1,7 +1,7 @@
-// Computes the lag of consumer groups and detects groups that have stopped committing.
+// Fetches the committed offsets of consumer groups and the ends of their partitions. kafka-consumer-groups.sh prints
+// the difference as the lag. Everything else shows the lag in records; see browse/record_lag.h.
 #pragma once
 #include <boost/json/value_from.hpp>
-#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -30,10 +30,6 @@ struct GroupLag {
   const GroupDescription& description;
   // Ordered by member, starting with the largest assignment. Unassigned partitions come last.
   std::vector<PartitionLag> partitions;
-
-  // The sum over all partitions. Returns nullopt if a partition with a committed offset has no known end, or if the
-  // group has records to read but has not committed yet.
-  std::optional<int64_t> total() const;
 };
 
 // A view of one partition of a group.
@@ -44,14 +40,6 @@ struct PartitionLagRow {
 // {"group", "topic", "partition", "current_offset", "log_end_offset", "lag", "consumer_id", "host", "client_id",
 // "state"}
 void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const PartitionLagRow& row);
-
-struct LagSummary {
-  std::string group, state;
-  size_t members = 0, topics = 0, partitions = 0;
-  std::optional<int64_t> lag;  // see GroupLag::total()
-};
-// {"group", "state", "members", "topics", "partitions", "lag"}
-void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const LagSummary& summary);
 
 // The lag of many groups. A cluster can have 100,000 committed offsets, so each is stored in about eight bytes and only
 // one group is expanded at a time.
@@ -67,11 +55,9 @@ class GroupLags {
   const ByPartition<int64_t>& end_offsets() const { return end_offsets_; }
   // Visits the groups in order of their ids.
   void for_each(const std::function<void(const GroupLag&)>& visit) const;
-  // Sorted by decreasing lag, with unknown lag first.
-  std::vector<LagSummary> summaries() const;
 
  private:
-  friend Task<AdminResult<GroupLags>> fetch_group_lags(Client& client, GroupSet groups);
+  friend Task<AdminResult<GroupLags>> fetch_described_lags(Client& client, ByGroup<GroupDescription> described);
 
   // The committed offsets of consecutive partitions of one topic.
   struct Run {
@@ -94,33 +80,7 @@ class GroupLags {
 
 // Fails with the error of the first group whose description or committed offsets cannot be fetched.
 Task<AdminResult<GroupLags>> fetch_group_lags(Client& client, GroupSet groups);
-
-// A partition on which a group with members does not advance.
-struct StalledPartition {
-  std::string group;
-  TopicPartition partition;
-  int64_t committed = 0;
-  std::string member;  // its client id and host
-
-  // An open transaction that starts at `position`. A read_committed consumer cannot pass it.
-  struct Transaction {
-    int64_t start_offset = 0;
-    int64_t producer_id = -1;        // -1 if the user may not describe producers
-    std::string transactional_id{};  // empty if it is hanging or the user may not see it
-  };
-  std::optional<Transaction> transaction{};
-  int64_t end = 0;       // the high watermark
-  int64_t position = 0;  // the committed offset, plus the transaction markers and aborted records that follow it
-};
-struct StalledGroups {
-  std::vector<StalledPartition> partitions;  // sorted by group
-  std::string check_error;                   // why some groups could not be checked; empty if all were
-};
-// A group is stalled on a partition if a member has had unread records there for longer than `window`, the committed
-// offset has not changed in that time, and the group has not rebalanced. Aborted records do not count. No API returns
-// the time of a commit, so this reads the tail of __consumer_offsets, and then the next records of the partitions that
-// are still suspected. That requires Read permission, but only if some group has such records. `lags` must outlive the
-// task.
-Task<StalledGroups> find_stalled_groups(Client& client, const GroupLags& lags, std::chrono::seconds window);
+// The same for groups that have been described already.
+Task<AdminResult<GroupLags>> fetch_described_lags(Client& client, ByGroup<GroupDescription> described);
 
 }  // namespace kz::admin

@@ -156,14 +156,15 @@ Task<void> check_group_lag(Client& client, ClusterStatus& status) {
     record_failed_query(status, "the consumer groups", groups.error());
     co_return;
   }
-  const auto lags = co_await fetch_group_lags(client, std::move(*groups));
+  LagOptions options{std::move(*groups)};
+  auto lags = co_await measure_lag(client, std::move(options));
   if (!lags) {
     record_failed_query(status, "the consumer lag", lags.error());
     co_return;
   }
-  status.groups = lags->summaries();
-  StalledGroups stalled = co_await find_stalled_groups(client, *lags, status.stall_window);
-  status.record_stalled_groups(std::move(stalled));
+  status.groups = std::move(*lags);
+  GroupProgress progress = co_await check_group_progress(client, status.groups, status.stall_window);
+  status.record_group_progress(std::move(progress));
 }
 
 Task<void> check_consumer_groups(Client& client, ClusterStatus& status) {
@@ -197,9 +198,10 @@ size_t ClusterStatus::partition_count() const {
   return count;
 }
 
-void ClusterStatus::record_stalled_groups(StalledGroups stalled) {
-  stalled_partitions = std::move(stalled.partitions);
-  if (!stalled.check_error.empty()) skipped_checks.push_back("for stalled groups: " + stalled.check_error);
+void ClusterStatus::record_group_progress(GroupProgress progress) {
+  group_progress = std::move(progress);
+  if (!group_progress.check_error.empty())
+    skipped_checks.push_back("for stalled groups: " + group_progress.check_error);
 }
 
 Task<AdminResult<ClusterDescription>> find_usable_cluster(Client& client) {

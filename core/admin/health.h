@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "core/admin/cluster.h"
-#include "core/admin/group_lag.h"
+#include "core/admin/group_progress.h"
 #include "core/admin/log_dirs.h"
 #include "core/admin/offline_partitions.h"
 #include "core/admin/partition_health.h"
@@ -62,8 +62,8 @@ struct ClusterStatus {
   std::string zookeeper_connect;           // empty in KRaft mode, or if the brokers do not reveal it
   std::vector<ZooKeeperHealth> zookeeper;  // filled in by the caller
 
-  std::vector<LagSummary> groups;  // largest lag first
-  std::vector<StalledPartition> stalled_partitions;
+  std::vector<GroupRecordLag> groups;  // largest lag first
+  GroupProgress group_progress;
   std::chrono::seconds stall_window = kDefaultStallWindow;
 
   MissingPermissions missing_permissions;
@@ -76,8 +76,8 @@ struct ClusterStatus {
   // The brokers that host replicas but are not registered.
   std::set<BrokerId> down_brokers() const;
   size_t partition_count() const;
-  // Stores the result of find_stalled_groups().
-  void record_stalled_groups(StalledGroups stalled);
+  // Stores the result of check_group_progress().
+  void record_group_progress(GroupProgress progress);
 };
 
 // Like find_cluster(), but fails with BROKER_NOT_AVAILABLE if no bootstrap server has received any metadata.

@@ -105,9 +105,12 @@ constexpr Wording kClusterWording[] = {
      "add replicas with `$ kz rebalance --topic __consumer_offsets --replication-factor {factor}`; "
      "offsets.topic.replication.factor applies only when the topic is created"},
     {"group_stalled",
-     "group {group} has not advanced for more than {seconds} s on {topic}-{partition} (at offset {offset})"
-     "{more=0?| and on {more} more}",
-     "see the log of its member {member}"},
+     "group {group} has not advanced for more than {seconds} s on {topic}-{partition} "
+     "({offset?at offset {offset}|it has committed no offset there}){more=0?| and on {more} more}",
+     "see the log of its member {member}{offset?|; if it starts at the latest offset, its first commit ends this}"},
+    {"group_rebalancing",
+     "group {group} keeps rebalancing: a member has left {count} times in {seconds} s, most recently {member}",
+     "see the log of that member: it may crash, or take longer than max.poll.interval.ms between two polls"},
     {"group_waits_for_transaction",
      "group {group} waits on {topic}-{partition} for {transactional_id?transaction {transactional_id}|a "
      "transaction{producer_id? of producer {producer_id}}}, which has been open since offset {offset}",

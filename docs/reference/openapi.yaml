@@ -566,7 +566,7 @@ paths:
   /api/clusters/{cluster}/lag-history:
     get:
       summary: The lag of a consumer group in about the last hour
-      description: Oldest first. The lag is counted in offsets, and is null where it was not measured.
+      description: Oldest first. The lag is null where it was not measured.
       x-permission: view
       parameters:
       - {$ref: '#/components/parameters/cluster'}
@@ -603,6 +603,15 @@ paths:
                 value: {type: integer, description: 'The offset, the time in milliseconds since the epoch, or the shift.'}
                 topic: {type: string, description: 'Default: all topics with a committed offset.'}
                 partitions: {type: array, items: {type: integer}, description: 'Of topic. Default: all.'}
+                offsets:
+                  type: array
+                  description: The offsets of a preview. They are committed instead of computing them again.
+                  items:
+                    type: object
+                    required: [topic, partition, offset]
+                    additionalProperties: false
+                    properties: {topic: {type: string}, partition: {type: integer}, offset: {type: integer}}
+                basis: {$ref: '#/components/schemas/Basis'}
       responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
   /api/clusters/{cluster}/delete-offsets:
     post:
@@ -618,7 +627,7 @@ paths:
               type: object
               required: [group, topic]
               additionalProperties: false
-              properties: {group: {type: string}, topic: {type: string}}
+              properties: {group: {type: string}, topic: {type: string}, basis: {$ref: '#/components/schemas/Basis'}}
       responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
   /api/clusters/{cluster}/delete-groups:
     post:
@@ -1004,6 +1013,7 @@ paths:
                 properties:
                   total: {type: integer, description: The number of items that match the filter.}
                   items: {type: array, items: {$ref: '#/components/schemas/Transaction'}}
+                  incomplete: {const: true, description: 'A coordinator is offline, so its transactions are missing.'}
         default: {$ref: '#/components/responses/Error'}
   /api/clusters/{cluster}/transaction:
     get:
@@ -1030,8 +1040,18 @@ paths:
         schema: {type: integer}
       responses:
         '200':
-          description: OK
-          content: {application/json: {schema: {type: array, items: {$ref: '#/components/schemas/HangingTransaction'}}}}
+          description: The hanging transactions, and then the partitions that could not be checked.
+          content:
+            application/json:
+              schema:
+                type: array
+                items:
+                  oneOf:
+                  - {$ref: '#/components/schemas/HangingTransaction'}
+                  - type: object
+                    required: [topic, partition, error]
+                    additionalProperties: false
+                    properties: {topic: {type: string}, partition: {type: integer}, error: {$ref: '#/components/schemas/Error'}}
         default: {$ref: '#/components/responses/Error'}
   /api/clusters/{cluster}/abort-transaction:
     post:
@@ -1536,7 +1556,7 @@ components:
     PartitionLag:
       type: object
       required: [group, topic, partition, current_offset, log_end_offset, lag, lag_estimated, lag_ms, next_record_offset, consumer_id, host, client_id,
-        state]
+        state, open_transaction_offset]
       additionalProperties: false
       properties:
         group: {type: string}
@@ -1548,6 +1568,7 @@ components:
         lag_estimated: {type: boolean}
         lag_ms: {type: [integer, 'null']}
         next_record_offset: {type: [integer, 'null'], description: The record that the group is stuck on.}
+        open_transaction_offset: {type: [integer, 'null'], description: The start of an open transaction that the group has reached.}
         consumer_id: {type: [string, 'null']}
         host: {type: [string, 'null']}
         client_id: {type: [string, 'null']}
@@ -1704,9 +1725,9 @@ components:
           type: array
           items:
             type: object
-            required: [group, state, lag]
+            required: [group, state, lag, lag_estimated]
             additionalProperties: false
-            properties: {group: {type: string}, state: {type: string}, lag: {type: [integer, 'null']}}
+            properties: {group: {type: string}, state: {type: string}, lag: {type: [integer, 'null']}, lag_estimated: {type: boolean}}
         group_count: {type: integer}
         problems:
           type: array

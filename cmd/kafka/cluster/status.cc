@@ -1,14 +1,12 @@
 #include "cmd/kafka/cluster/status.h"
 
 #include <algorithm>
-#include <functional>
 #include <utility>
 
 #include "cmd/checks/health_check.h"
 #include "cmd/cli/command_line.h"
 #include "cmd/cli/hint_target.h"
 #include "cmd/process/logging.h"
-#include "core/admin/browse/record_lag.h"
 #include "core/admin/diagnosis.h"
 
 namespace kz::cmd {
@@ -42,23 +40,6 @@ std::pair<size_t, size_t> shown_counts(const Tool& tool, const admin::ClusterSta
     partitions += topic.partitions.size();
   }
   return {topics, partitions};
-}
-
-// Replaces small lags with counts that leave out transaction markers, as `kz lag` shows them.
-void count_small_lags(Tool& tool, std::vector<admin::LagSummary>& groups) {
-  constexpr size_t kGroupsMax = 500;
-  admin::LagOptions options;
-  for (const admin::LagSummary& g : groups) {
-    const bool small = g.lag > 0 && g.lag <= admin::kCountedOffsetsMax;
-    if (small && options.groups.size() < kGroupsMax) options.groups.emplace(g.group, client::kNoNode);
-  }
-  if (options.groups.empty()) return;
-  const auto measured = tool.session.run(admin::measure_lag, std::move(options));
-  if (!measured) return;  // the plain differences remain
-  for (const admin::GroupRecordLag& g : *measured) {
-    std::ranges::find(groups, g.group, &admin::LagSummary::group)->lag = g.lag.records;
-  }
-  std::ranges::stable_sort(groups, std::greater{}, [](const auto& g) { return g.lag.value_or(INT64_MAX); });
 }
 
 // Shows what each replica of an offline partition has. With one replica there is nothing to compare.
@@ -121,7 +102,8 @@ void print_status(Tool& tool, const admin::ClusterStatus& s, const std::vector<a
   Rows groups(tool.format, kGroups);
   size_t shown = 0;
   for (const auto& g : s.groups) {
-    if ((!g.lag || *g.lag > 0) && ++shown <= kGroupsShown) groups.add_object(g);
+    if (g.lag.records == 0 || g.topics.empty() || ++shown > kGroupsShown) continue;
+    groups.add(g.group, g.description.state, g.lag.table_cell());
   }
   if (shown > 0) {
     tool.out.line("");
@@ -150,7 +132,6 @@ void print_status(Tool& tool, const admin::ClusterStatus& s, const std::vector<a
 
 std::expected<int, ToolError> show_status(Tool& tool) {
   KZ_TRY(auto status, query_cluster_status(tool.session, stalled_after(tool.options)));
-  count_small_lags(tool, status.groups);
   const auto problems = admin::find_problems(status);
   if (tool.format <= Format::kWide) {
     print_status(tool, status, problems);

@@ -89,7 +89,7 @@ class LagRows {
   void add(const std::string& name, boost::json::value result, const admin::RecordLag& lag) {
     boost::json::object& fields = result.as_object();
     if (lag.time_ms) fields["time_lag"] = format_duration_ms(*lag.time_ms);
-    if (is_table(tool_) && lag.records && lag.estimated) fields["lag"] = fmt::format("~{}", *lag.records);
+    if (is_table(tool_)) fields["lag"] = lag.table_cell();
     if (const auto trend = tool_.options.has("watch") ? trends_.add(name, lag.records) : std::nullopt) {
       fields["trend"] = trend_text(*trend);
       fields["lag_per_second"] = std::llround(*trend);
@@ -118,14 +118,22 @@ class LagRows {
   Rows rows_;
 };
 
-void print_lag_summaries(Tool& tool, LagTrends& trends, std::vector<admin::GroupRecordLag>& groups) {
-  std::ranges::stable_sort(groups, std::greater{}, [](const auto& g) { return g.lag.records.value_or(INT64_MAX); });
+void print_lag_summaries(Tool& tool, LagTrends& trends, const std::vector<admin::GroupRecordLag>& groups) {
   LagRows rows(tool, trends, {{"group"}, {"state"}, {"members"}, {"topics"}, {"partitions"}, {"uncommitted"}}, {});
   for (const admin::GroupRecordLag& group : groups) rows.add(group.group, boost::json::value_from(group), group.lag);
   rows.print();
 }
 
-void print_partition_lags(Tool& tool, LagTrends& trends, const admin::GroupRecordLag& group) {
+void print_partition_lags(Tool& tool, LagTrends& trends, admin::GroupRecordLag group) {
+  // A watched screen cannot scroll.
+  if (tool.options.has("watch") && tool.format <= Format::kWide) {
+    std::ranges::stable_sort(group.partitions, std::greater{},
+                             [](const auto& p) { return p.lag.records.value_or(INT64_MAX); });
+    const auto& total = group.lag.records;
+    tool.out.line(fmt::format("total lag {} in {} partition{}",
+                              total ? fmt::format("{}{}", group.lag.estimated ? "~" : "", *total) : "unknown",
+                              group.partition_count, group.partition_count == 1 ? "" : "s"));
+  }
   LagRows rows(
       tool, trends, {{"topic"}, {"partition"}, {"current_offset"}, {"log_end_offset"}},
       {{.key = "next_record_offset", .wide = true}, {"client_id"}, {"host"}, {.key = "consumer_id", .wide = true}});
@@ -154,17 +162,10 @@ Done check_coordinators(const admin::ClusterStatus& cluster) {
       ToolError("org.apache.kafka.common.errors.CoordinatorNotAvailableException", problem->message, problem->advice));
 }
 
-void print_lag_warnings(Tool& tool, const admin::GroupLags& lags, const std::vector<admin::GroupRecordLag>& measured,
-                        admin::ClusterStatus cluster) {
+void print_lag_warnings(Tool& tool, const std::vector<admin::GroupRecordLag>& measured, admin::ClusterStatus cluster) {
   cluster.stall_window = stalled_after(tool.options);
-  admin::StalledGroups stalled = tool.session.run(
-      [&](admin::Client& client) { return admin::find_stalled_groups(client, lags, cluster.stall_window); });
-  for (const admin::GroupRecordLag& group : measured) {
-    if (group.lag.records != 0) continue;
-    // Only markers and aborted records remain.
-    std::erase_if(stalled.partitions, [&](const auto& s) { return s.group == group.group && !s.transaction; });
-  }
-  cluster.record_stalled_groups(std::move(stalled));
+  cluster.record_group_progress(tool.session.run(
+      [&](admin::Client& client) { return admin::check_group_progress(client, measured, cluster.stall_window); }));
   for (const admin::Diagnosis& warning : admin::find_warnings_and_skipped_checks(cluster)) {
     const std::string text =
         "warning: " + warning.message +
@@ -195,9 +196,10 @@ std::expected<int, ToolError> show_lag(Tool& tool, LagTrends& trends) {
       KZ_RETURN_IF_ERROR(check_coordinators(cluster));
     return std::unexpected(execution_exception(lags.error()));
   }
-  auto measured = tool.session.run(
+  const auto measured = tool.session.run(
       [&](admin::Client& client) { return admin::measure_fetched_lag(client, *lags, !named.empty()); });
   trends.refresh();
+  if (tool.options.has("watch")) print_lag_warnings(tool, measured, cluster);  // the table may fill the screen
   if (named.empty()) {
     print_lag_summaries(tool, trends, measured);
   } else if (const std::string* missing = lags->first_missing()) {
@@ -206,14 +208,15 @@ std::expected<int, ToolError> show_lag(Tool& tool, LagTrends& trends) {
   } else {
     for (const admin::GroupRecordLag& group : measured) print_partition_lags(tool, trends, group);
   }
-  print_lag_warnings(tool, *lags, measured, cluster);
+  if (!tool.options.has("watch")) print_lag_warnings(tool, measured, cluster);
   if (named.empty()) KZ_RETURN_IF_ERROR(check_coordinators(cluster));
   KZ_RETURN_IF_ERROR(check_lag_permissions(tool.session, measured));
   if (!tool.options.has("watch")) left_out.report(tool, *lags);
   if (left_out.any()) return 1;
-  if (named.empty() && !measured.empty() && !measured.front().lag.records && !tool.options.has("watch")) {
+  if (named.empty() && !measured.empty() && !measured.front().lag.records && !measured.front().topics.empty() &&
+      !tool.options.has("watch")) {
     tool.out.flush();
-    hint("the lag is unknown if a partition is offline or the group has not committed yet; `kz lag " +
+    hint("the lag is unknown if a partition is offline or its topic was deleted; `kz lag " +
          shell_quote_for_display(measured.front().group) + "` shows each partition");
   }
   return 0;
@@ -242,10 +245,11 @@ const Command kLagCommand{
     .description =
         "Shows the total lag of every consumer group, largest first, or the lag of each partition of one GROUP. LAG "
         "counts records, without transaction markers, aborted records and compaction gaps. A leading ~ marks an upper "
-        "bound: the lag is too large to count, or the user may not read the topic. TIME-LAG is the age of the first "
-        "unconsumed record. UNCOMMITTED counts the partitions without a committed offset. With --watch, TREND is the "
-        "change in records per second. Warns about partitions on which a group does not advance. Exits with status 1 "
-        "if a group coordinator is down, because its groups cannot be listed.",
+        "bound: the lag is too large to count, the user may not read the topic, or a partition has no committed offset "
+        "and counts from the start of its log. UNCOMMITTED is the number of such partitions. TIME-LAG is the age of "
+        "the first unconsumed record. With --watch, the largest lag comes first, and TREND is the change in records "
+        "per second. Warns about groups that do not advance or keep rebalancing. Exits with status 1 if a group "
+        "coordinator is down, because its groups cannot be listed.",
     .options = kLagOptions,
     .grammar = Grammar::kPlain,
     .run = run_lag,

@@ -21,74 +21,108 @@ constexpr Duration kLagTimeMax = ms(3000);
 constexpr size_t kLagRoundBytes = size_t{2} << 20;
 constexpr int32_t kProbeFetchBytesMin = 16 << 10;
 constexpr int32_t kProbeFetchBytesMax = 1 << 20;
+constexpr int64_t kCountedOffsetsMax = 1000;        // the records of a larger range are not counted
 constexpr size_t kProbeBytesMax = size_t{2} << 20;  // uncompressed, for counting the records of one probe
 
-// Reads a partition from a committed offset. Groups with the same committed offset share a probe.
+// Reads a partition from a group's position. Groups with the same position share a probe.
 struct LagProbe {
-  Offset position = 0;  // the offsets before this one have been read
-  Offset end = 0;
-  int64_t records = 0;  // found so far
-  std::optional<Offset> first_offset{};
-  int64_t first_timestamp_ms = kafka::kNoTimestamp;
+  UnreadRecords unread;
   int32_t fetch_bytes = kProbeFetchBytesMin;
-  size_t decoded_bytes = 0;
+  bool at_open_transaction = false;
 
   bool needs_more() const {
-    if (position >= end) return false;
-    return !first_offset || (end - *first_offset <= kCountedOffsetsMax && decoded_bytes < kProbeBytesMax);
+    if (unread.position >= unread.end) return false;
+    return !unread.first_offset ||
+           (unread.end - *unread.first_offset <= kCountedOffsetsMax && unread.counted_bytes < kProbeBytesMax);
   }
   // Returns false if the probe cannot continue.
-  bool read(client::RecordReader& reader, const FetchOutcome& outcome);
+  bool read(client::RecordReader& reader, const FetchOutcome& outcome) {
+    if (outcome.error != kafka::ErrorCode::kNone) return false;
+    if (!unread.count(reader, outcome.chunk, [this] { return needs_more(); })) return false;
+    fetch_bytes = std::min(fetch_bytes * 8, kProbeFetchBytesMax);
+    at_open_transaction = unread.position == outcome.end && unread.position < unread.end;
+    return unread.position < outcome.end;  // records after the last stable offset may still be committed
+  }
 };
-using LagProbes = std::map<TopicPartition, std::map<Offset, LagProbe>>;  // by committed offset
+using LagProbes = std::map<TopicPartition, std::map<Offset, LagProbe>>;  // by their first position
 
-bool LagProbe::read(client::RecordReader& reader, const FetchOutcome& outcome) {
-  if (outcome.error != kafka::ErrorCode::kNone) return false;
-  bool stopped = false;
-  const auto intact = reader.read(outcome.chunk, [&](const client::ConsumedRecord& record) {
-    if (record.offset >= end) return false;
-    if (!first_offset) {
-      first_offset = record.offset;
-      first_timestamp_ms = record.timestamp;
+// The topics that the groups consume, and the offsets at which their logs start and end.
+struct ConsumedLogs {
+  Topics metadata;
+  ByPartition<int64_t> starts, ends;
+
+  static std::optional<Offset> offset_in(const ByPartition<int64_t>& offsets, const TopicPartition& tp) {
+    const auto found = offsets.find(tp);
+    return found != offsets.end() && found->second ? std::optional(*found->second) : std::nullopt;
+  }
+  // Requires p.end.
+  UnreadRecords unread(const PartitionLag& p) const {
+    return {p.committed, offset_in(starts, p.partition).value_or(0), *p.end};
+  }
+  // Returns the group's partitions once each, and then the other partitions of their topics.
+  std::vector<PartitionLag> whole_topics(const GroupLag& group) const {
+    std::vector<PartitionLag> out;
+    std::map<std::string, std::set<int32_t>> known;
+    for (const PartitionLag& p : group.partitions) {
+      if (known[p.partition.topic].insert(p.partition.partition).second) out.push_back(p);
     }
-    ++records;
-    position = record.offset + 1;
-    decoded_bytes += record.key.size() + record.value.size();
-    stopped = !needs_more();
-    return !stopped;
-  });
-  if (!intact || stopped) return false;
-  position = std::clamp(outcome.chunk.next, position, end);
-  fetch_bytes = std::min(fetch_bytes * 8, kProbeFetchBytesMax);
-  return position < outcome.end;  // records after the last stable offset may still be committed
+    for (const auto& [name, partitions] : known) {
+      const auto topic = metadata.find(name);
+      if (topic == metadata.end()) continue;
+      for (const auto& entry : topic->second.partitions) {
+        if (partitions.contains(entry.first)) continue;
+        const TopicPartition tp{name, entry.first};
+        out.push_back({tp, std::nullopt, offset_in(ends, tp), std::nullopt});
+      }
+    }
+    return out;
+  }
+};
+
+Task<ConsumedLogs> fetch_consumed_logs(Client& client, const GroupLags& lags) {
+  ConsumedLogs logs{{}, {}, lags.end_offsets()};
+  std::set<std::string> names;
+  for (const auto& entry : logs.ends) names.insert(entry.first.topic);
+  if (names.empty()) co_return std::move(logs);
+  auto found = co_await find_topics(client, std::move(names));
+  if (!found) co_return std::move(logs);
+  logs.metadata = std::move(*found);
+  ListOffsetsOptions latest{{}, offset_spec::kLatest, logs.metadata};
+  for (const auto& topic : logs.metadata) {
+    for (const auto& partition : topic.second.partitions) {
+      const TopicPartition tp{topic.first, partition.first};
+      if (!logs.ends.contains(tp)) latest.partitions.push_back(tp);
+    }
+  }
+  ByPartition<int64_t> other_ends = co_await list_offsets(client, std::move(latest));
+  logs.ends.merge(other_ends);
+  ListOffsetsOptions earliest{{}, offset_spec::kEarliest, logs.metadata};
+  for (const auto& entry : logs.ends) {
+    if (entry.second.value_or(0) > 0) earliest.partitions.push_back(entry.first);
+  }
+  ByPartition<int64_t> starts = co_await list_offsets(client, std::move(earliest));
+  logs.starts = std::move(starts);
+  co_return std::move(logs);
 }
 
-LagProbes plan_lag_probes(const GroupLags& lags) {
+LagProbes plan_lag_probes(const GroupLags& lags, const ConsumedLogs& logs) {
   LagProbes probes;
   size_t count = 0;
   lags.for_each([&](const GroupLag& group) {
-    for (const PartitionLag& p : group.partitions) {
-      if (p.lag().value_or(0) <= 0 || count == kLagProbesMax) continue;
-      count += probes[p.partition].try_emplace(*p.committed, LagProbe{.position = *p.committed, .end = *p.end}).second;
+    for (const PartitionLag& p : logs.whole_topics(group)) {
+      if (count == kLagProbesMax || !p.end || !ConsumedLogs::offset_in(logs.starts, p.partition)) continue;
+      const LagProbe probe{logs.unread(p)};
+      if (probe.needs_more()) count += probes[p.partition].try_emplace(probe.unread.position, probe).second;
     }
   });
   return probes;
 }
 
 Task<void> run_lag_probes(Client& client, Topics metadata, LagProbes& probes) {
-  ListOffsetsOptions lookup{{}, offset_spec::kEarliest, metadata};
-  for (const auto& entry : probes) lookup.partitions.push_back(entry.first);
-  const ByPartition<int64_t> log_starts = co_await list_offsets(client, std::move(lookup));
   // A request can name a partition only once, so the probes of a partition take turns, smallest lag first.
   std::map<TopicPartition, std::vector<LagProbe*>> pending;
   for (auto& entry : probes) {
-    const auto start = log_starts.find(entry.first);
-    if (start == log_starts.end() || !start->second) continue;
-    for (auto& item : entry.second) {
-      LagProbe& probe = item.second;
-      probe.position = std::clamp(*start->second, probe.position, probe.end);
-      if (probe.needs_more()) pending[entry.first].push_back(&probe);
-    }
+    for (auto& item : entry.second) pending[entry.first].push_back(&item.second);
   }
   PartitionFetcher fetcher(client, std::move(metadata), true);
   client::RecordReader reader(false, kUncompressedBatchBytesMax);
@@ -97,7 +131,7 @@ Task<void> run_lag_probes(Client& client, Topics metadata, LagProbes& probes) {
   for (int round = 0; round < kLagRoundsMax && !pending.empty(); ++round) {
     std::vector<FetchTarget> targets;
     for (const auto& entry : pending) {
-      targets.push_back({entry.first, entry.second.back()->position, entry.second.back()->fetch_bytes});
+      targets.push_back({entry.first, entry.second.back()->unread.position, entry.second.back()->fetch_bytes});
     }
     const auto outcomes = co_await fetcher.fetch(std::move(targets), kLagRoundBytes);
     if (!outcomes) break;
@@ -112,66 +146,48 @@ Task<void> run_lag_probes(Client& client, Topics metadata, LagProbes& probes) {
   }
 }
 
-PartitionRecordLag partition_record_lag(const PartitionLag& p, const LagProbes& probes, int64_t now_ms) {
+PartitionRecordLag partition_record_lag(const PartitionLag& p, const ConsumedLogs& logs, const LagProbes& probes,
+                                        int64_t now_ms) {
   PartitionRecordLag out{.partition = p.partition, .committed = p.committed, .end = p.end, .member = p.member};
-  if (!p.lag()) return out;
-  LagProbe probe{.position = std::min(*p.committed, *p.end), .end = *p.end};
+  if (!p.end) return out;
+  LagProbe probe{logs.unread(p)};
   if (const auto partition = probes.find(p.partition); partition != probes.end()) {
-    if (const auto found = partition->second.find(*p.committed); found != partition->second.end())
+    if (const auto found = partition->second.find(probe.unread.position); found != partition->second.end())
       probe = found->second;
   }
-  out.lag.records = probe.records + (probe.end - probe.position);
-  out.lag.estimated = probe.position < probe.end;
-  out.next_record = probe.first_offset;
-  if (out.lag.records == 0) out.lag.time_ms = 0;
-  if (probe.first_timestamp_ms >= 0) out.lag.time_ms = std::max<int64_t>(now_ms - probe.first_timestamp_ms, 0);
+  const UnreadRecords& unread = probe.unread;
+  out.lag.records = unread.lag();
+  out.lag.estimated = unread.position < unread.end || (!p.committed && unread.lag() > 0);
+  out.next_record = unread.first_offset;
+  if (probe.at_open_transaction && !out.next_record) out.open_transaction = unread.position;
+  if (unread.lag() == 0) out.lag.time_ms = 0;
+  if (unread.first_timestamp_ms >= 0) out.lag.time_ms = std::max<int64_t>(now_ms - unread.first_timestamp_ms, 0);
   return out;
 }
 
-GroupRecordLag group_record_lag(const GroupLag& group, const Topics& metadata, const LagProbes& probes,
-                                int64_t now_ms) {
+constexpr RecordLag kCaughtUp{0, false, 0};
+
+void add_record_lag(RecordLag& sum, const RecordLag& part) {
+  if (sum.records == 0 && part.records != 0) sum.time_ms.reset();
+  if (part.records > 0) sum.time_ms = std::max(sum.time_ms, part.time_ms);
+  sum.records = sum.records && part.records ? std::optional(saturating_add(*sum.records, *part.records)) : std::nullopt;
+  sum.estimated |= part.estimated;
+}
+
+GroupRecordLag group_record_lag(const GroupLag& group, const ConsumedLogs& logs, const LagProbes& probes,
+                                bool with_partitions, int64_t now_ms) {
   GroupRecordLag out{.group = group.group, .description = group.description};
-  std::map<std::string, std::set<int32_t>> known;
-  int64_t records = 0;
-  for (const PartitionLag& p : group.partitions) {
-    if (!known[p.partition.topic].insert(p.partition.partition).second) continue;
-    const RecordLag& lag = out.partitions.emplace_back(partition_record_lag(p, probes, now_ms)).lag;
-    records = saturating_add(records, lag.records.value_or(0));
-    out.lag.estimated |= lag.estimated;
-    if (lag.records > 0) out.lag.time_ms = std::max(out.lag.time_ms, lag.time_ms);
+  if (!group.partitions.empty()) out.lag = kCaughtUp;
+  for (const PartitionLag& p : logs.whole_topics(group)) {
+    PartitionRecordLag measured = partition_record_lag(p, logs, probes, now_ms);
+    add_record_lag(out.lag, measured.lag);
+    add_record_lag(out.topics.try_emplace(p.partition.topic, kCaughtUp).first->second, measured.lag);
+    ++out.partition_count;
+    if (!p.committed) ++out.uncommitted_count;
+    if (with_partitions || (p.member && measured.lag.records > 0)) out.partitions.push_back(std::move(measured));
   }
-  for (const auto& [name, partitions] : known) {
-    const auto topic = metadata.find(name);
-    if (topic == metadata.end()) continue;
-    for (const auto& entry : topic->second.partitions) {
-      if (!partitions.contains(entry.first)) out.partitions.push_back({.partition = {name, entry.first}});
-    }
-  }
-  if (group.total()) out.lag.records = records;
-  if (out.lag.records == 0) out.lag.time_ms = 0;
-  out.topic_count = known.size();
-  out.partition_count = out.partitions.size();
-  out.uncommitted_count =
-      static_cast<size_t>(std::ranges::count_if(out.partitions, [](const auto& p) { return !p.committed; }));
+  std::ranges::sort(out.partitions, {}, &PartitionRecordLag::partition);
   return out;
-}
-
-// Looks up the ends of the partitions that a group neither has been assigned nor has committed.
-Task<void> add_missing_ends(Client& client, Topics metadata, std::vector<GroupRecordLag>& groups) {
-  std::set<TopicPartition> missing;
-  for (const GroupRecordLag& group : groups) {
-    for (const PartitionRecordLag& p : group.partitions) {
-      if (!p.committed && !p.member) missing.insert(p.partition);
-    }
-  }
-  ListOffsetsOptions lookup{{missing.begin(), missing.end()}, offset_spec::kLatest, std::move(metadata)};
-  const ByPartition<int64_t> ends = co_await list_offsets(client, std::move(lookup));
-  for (GroupRecordLag& group : groups) {
-    for (PartitionRecordLag& p : group.partitions) {
-      const auto end = ends.find(p.partition);
-      if (!p.committed && !p.end && end != ends.end() && end->second) p.end = *end->second;
-    }
-  }
 }
 
 void add_lag_fields(boost::json::object& fields, const RecordLag& lag) {
@@ -182,29 +198,44 @@ void add_lag_fields(boost::json::object& fields, const RecordLag& lag) {
 
 }  // namespace
 
-Task<std::vector<GroupRecordLag>> measure_fetched_lag(Client& client, const GroupLags& lags, bool with_partitions) {
-  std::set<std::string> names;
-  lags.for_each([&names](const GroupLag& group) {
-    for (const PartitionLag& p : group.partitions) names.insert(p.partition.topic);
-  });
-  Topics metadata;
-  LagProbes probes;
-  if (!names.empty()) {
-    auto found = co_await find_topics(client, std::move(names));
-    if (found) {
-      metadata = std::move(*found);
-      probes = plan_lag_probes(lags);
-      co_await run_lag_probes(client, metadata, probes);
+boost::json::value RecordLag::table_cell() const {
+  return records && estimated ? boost::json::value("~" + std::to_string(*records)) : boost::json::value_from(records);
+}
+
+UnreadRecords::UnreadRecords(std::optional<Offset> committed, Offset log_start, Offset log_end)
+    : position(std::min(std::max(committed.value_or(log_start), log_start), log_end)), end(log_end) {}
+
+bool UnreadRecords::count(client::RecordReader& reader, const client::FetchedChunk& chunk,
+                          const std::function<bool()>& wants_more) {
+  bool stopped = false;
+  const auto intact = reader.read(chunk, [&](const client::ConsumedRecord& record) {
+    if (record.offset >= end) return false;
+    if (!first_offset) {
+      first_offset = record.offset;
+      first_timestamp_ms = record.timestamp;
     }
-  }
+    ++counted;
+    counted_bytes += record.key.size() + record.value.size();
+    position = record.offset + 1;
+    stopped = !wants_more();
+    return !stopped;
+  });
+  if (!intact || stopped) return false;
+  position = std::clamp(chunk.next, position, end);
+  return true;
+}
+
+Task<std::vector<GroupRecordLag>> measure_fetched_lag(Client& client, const GroupLags& lags, bool with_partitions) {
+  const ConsumedLogs logs = co_await fetch_consumed_logs(client, lags);
+  LagProbes probes = plan_lag_probes(lags, logs);
+  co_await run_lag_probes(client, logs.metadata, probes);
   std::vector<GroupRecordLag> groups;
   const int64_t now_ms = client.now().wall_ms;
-  lags.for_each([&](const GroupLag& group) {
-    auto& partitions = groups.emplace_back(group_record_lag(group, metadata, probes, now_ms)).partitions;
-    if (!with_partitions) partitions = std::vector<PartitionRecordLag>();  // unlike clear(), frees the memory
-    std::ranges::sort(partitions, {}, &PartitionRecordLag::partition);
+  lags.for_each(
+      [&](const GroupLag& group) { groups.push_back(group_record_lag(group, logs, probes, with_partitions, now_ms)); });
+  std::ranges::stable_sort(groups, std::greater{}, [](const GroupRecordLag& g) {
+    return g.lag.records.value_or(g.topics.empty() ? -1 : INT64_MAX);
   });
-  co_await add_missing_ends(client, std::move(metadata), groups);
   co_return std::move(groups);
 }
 
@@ -218,7 +249,7 @@ void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const Gro
   json = boost::json::object{{"group", group.group},
                              {"state", group.description.state},
                              {"members", group.description.members.size()},
-                             {"topics", group.topic_count},
+                             {"topics", group.topics.size()},
                              {"partitions", group.partition_count},
                              {"uncommitted", group.uncommitted_count}};
   add_lag_fields(json.get_object(), group.lag);
@@ -231,6 +262,7 @@ void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const Par
   json = boost::json::value_from(PartitionLagRow{group, offsets});
   add_lag_fields(json.get_object(), p.lag);
   json.get_object()["next_record_offset"] = boost::json::value_from(p.next_record);
+  json.get_object()["open_transaction_offset"] = boost::json::value_from(p.open_transaction);
 }
 
 }  // namespace kz::admin

@@ -751,9 +751,10 @@ void MetricsWriter::add_groups() {
   add_each({"kafka_consumergroup_current_offset_sum"},
            "Sum of the group's committed offsets over the topic's partitions.", group_topics_,
            [this](const GroupTopic& t) { line(t.labels, t.offsets); });
-  add_each({"kafka_consumergroup_lag"}, "Consumer group lag in records.", committed_, [this](const Committed& c) {
-    if (c.lag) line(c.labels, *c.lag);
-  });
+  add_each({"kafka_consumergroup_lag"}, "End offset minus the group's committed offset.", committed_,
+           [this](const Committed& c) {
+             if (c.lag) line(c.labels, *c.lag);
+           });
   add_each({"kafka_consumergroup_lag_sum"}, "Sum of the group's lag over the topic's partitions.", group_topics_,
            [this](const GroupTopic& t) {
              if (t.lag) line(t.labels, *t.lag);

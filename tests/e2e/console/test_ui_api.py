@@ -272,10 +272,10 @@ def test_partitions_with_negative_committed_offsets_are_listed_and_reset(api, cl
     def reset(*target):
         return [row["new_offset"] for row in json.loads(groups("--reset-offsets", "--all-topics", *target).stdout)]
 
-    unknown = [(None, 3, None), (None, 0, None)]
-    assert offsets(json.loads(groups("--describe").stdout)) == unknown
-    assert offsets(json.loads(cluster.tool("lag", topic, "-o", "json", check=0).stdout)) == unknown
-    assert offsets(api.get("group", group=topic)["partitions"]) == unknown
+    assert offsets(json.loads(groups("--describe").stdout)) == [(None, 3, None), (None, 0, None)]
+    from_start = [(None, 3, 3), (None, 0, 0)]
+    assert offsets(json.loads(cluster.tool("lag", topic, "-o", "json", check=0).stdout)) == from_start
+    assert offsets(api.get("group", group=topic)["partitions"]) == from_start
     assert len(api.post("delete-offsets", {"group": topic, "topic": topic}, dry_run=True)["changes"]) == 2
     shifted = groups("--reset-offsets", "--all-topics", "--shift-by", 3, "--execute", check=1)
     assert "there is no current committed offset" in shifted.stderr

@@ -193,10 +193,11 @@ Task<ApiResult<std::vector<admin::ListedGroup>>> Cluster::fetch_groups() {
   co_return co_await admin::list_groups(reader_);
 }
 
-Task<ApiResult<admin::GroupLags>> Cluster::fetch_lags() {
+Task<ApiResult<std::vector<admin::GroupRecordLag>>> Cluster::fetch_lags() {
   KZ_CO_RETURN_IF_ERROR(co_await connect());
   KZ_CO_TRY(auto all, co_await admin::all_consumer_groups(reader_));
-  co_return co_await admin::fetch_group_lags(reader_, std::move(all));
+  admin::LagOptions options{std::move(all)};
+  co_return co_await admin::measure_lag(reader_, std::move(options));
 }
 
 // Takes a sample after a pause, which is longer in a cluster where sampling is expensive. All watchers wait for the
@@ -227,9 +228,10 @@ Task<void> Cluster::record_history() {
     if (const auto current = co_await metadata.get()) {
       sample = co_await admin::sample_logs(quick_, (*current)->topics);
       if (before) add_rates(*before, *sample, records, bytes);
-      const auto all = co_await lags.get();
-      for (const admin::LagSummary& group : all ? (*all)->summaries() : std::vector<admin::LagSummary>()) {
-        if (group.lag) lag[group.group] = static_cast<double>(*group.lag);
+      if (const auto all = co_await lags.get()) {
+        for (const admin::GroupRecordLag& group : **all) {
+          if (group.lag.records) lag[group.group] = static_cast<double>(*group.lag.records);
+        }
       }
     }
     const Now now = reactor_.now();

@@ -91,7 +91,7 @@ class Cluster {
   Task<ApiResult<admin::ClusterStatus>> fetch_status();
   Task<ApiResult<Findings>> fetch_findings();
   Task<ApiResult<std::vector<admin::ListedGroup>>> fetch_groups();
-  Task<ApiResult<admin::GroupLags>> fetch_lags();
+  Task<ApiResult<std::vector<admin::GroupRecordLag>>> fetch_lags();
   Task<ApiResult<Throughput>> fetch_throughput();
   Task<ApiResult<std::string>> fetch_zookeeper_connect();
   Task<ApiResult<Ensemble>> fetch_ensemble();
@@ -122,7 +122,7 @@ class Cluster {
   Cached<admin::ClusterStatus> status;
   Cached<Findings> findings;
   Cached<std::vector<admin::ListedGroup>> groups;
-  Cached<admin::GroupLags> lags;  // of all consumer groups
+  Cached<std::vector<admin::GroupRecordLag>> lags;  // of all consumer groups
   Cached<Throughput> throughput;
   Cached<Ensemble> ensemble;
 

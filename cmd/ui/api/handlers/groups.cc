@@ -7,8 +7,6 @@
 #include "cmd/ui/api/handlers/handlers.h"
 #include "core/admin/browse/record_lag.h"
 #include "core/admin/offset_reset.h"
-#include "core/admin/records.h"
-#include "core/base/saturating_add.h"
 #include "core/broker/topic_name.h"
 #include "core/kafka/internal_topics.h"
 #include "core/text/text.h"
@@ -58,22 +56,11 @@ Response other_group_detail(Call& call, admin::ListedGroup listed) {
   if (node != call.client().brokers().end()) group.description.coordinator = node->second;
   group.description.coordinator.id = listed.coordinator;
   if (listed.type_name() == "Streams") {
-    admin::GroupSet groups;
-    groups[listed.id] = listed.coordinator;
-    auto committed = co_await admin::fetch_committed_offsets(call.client(), std::move(groups));
-    if (!committed[listed.id]) co_return std::unexpected(committed[listed.id].error());
-    admin::ListOffsetsOptions lookup;
-    for (const auto& entry : *committed[listed.id]) lookup.partitions.push_back(entry.first);
-    const auto ends = co_await admin::list_offsets(call.client(), std::move(lookup));
-    admin::GroupLag offsets{group.group, group.description, {}};
-    for (const auto& [tp, offset] : *committed[listed.id]) {
-      admin::PartitionLag p{tp, admin::committed_position(offset), std::nullopt, std::nullopt};
-      if (const auto end = ends.find(tp); end != ends.end() && end->second) p.end = *end->second;
-      offsets.partitions.push_back(p);
-      group.partitions.push_back(
-          {tp, p.committed, p.end, {p.lag().transform([](int64_t lag) { return std::max<int64_t>(lag, 0); }), true}});
-    }
-    if (!group.partitions.empty()) group.lag = {offsets.total(), true};
+    admin::ByGroup<admin::GroupDescription> described;
+    described.emplace(listed.id, group.description);
+    KZ_CO_TRY(const auto offsets, co_await admin::fetch_described_lags(call.client(), std::move(described)));
+    auto measured = co_await admin::measure_fetched_lag(call.client(), offsets, true);
+    group = std::move(measured.front());
   }
   json::value out = group_detail(group);
   out.as_object()["consumer_group"] = false;
@@ -126,7 +113,7 @@ Response get_groups(Call& call) {
   if (by_lag) {
     KZ_CO_TRY(const auto all, co_await call.cluster->lags.get());
     std::map<std::string, std::optional<int64_t>> totals;
-    all->for_each([&totals](const admin::GroupLag& group) { totals[group.group] = group.total(); });
+    for (const admin::GroupRecordLag& group : *all) totals[group.group] = group.lag.records;
     std::ranges::stable_sort(matching, {}, [&totals](const admin::ListedGroup* group) { return totals[group->id]; });
   }
   if (descending) std::ranges::reverse(matching);
@@ -181,28 +168,19 @@ Response get_topic_groups(Call& call) {
   KZ_CO_RETURN_IF_ERROR(call.check_input());
   KZ_CO_TRY(const auto all, co_await call.cluster->lags.get());
   admin::LagOptions options;
-  options.with_partitions = true;
-  const auto on_topic = [&call](const auto& p) { return p.partition.topic == call.topic; };
-  all->for_each([&](const admin::GroupLag& group) {
-    if (std::ranges::any_of(group.partitions, on_topic)) options.groups[group.group] = group.description.coordinator.id;
-  });
-  KZ_CO_TRY(const auto lags, co_await admin::measure_lag(call.client(), std::move(options)));
+  for (const admin::GroupRecordLag& group : *all) {
+    if (group.topics.contains(call.topic)) options.groups[group.group] = group.description.coordinator.id;
+  }
+  KZ_CO_TRY(auto lags, co_await admin::measure_lag(call.client(), std::move(options)));
+  std::ranges::sort(lags, {}, &admin::GroupRecordLag::group);
   json::array rows;
-  for (const admin::GroupRecordLag& group : lags) {
-    std::optional<int64_t> lag;
-    bool estimated = false;
-    for (const admin::PartitionRecordLag& p : group.partitions) {
-      if (!on_topic(p) || !p.lag.records) continue;
-      lag = saturating_add(lag.value_or(0), *p.lag.records);
-      estimated = estimated || p.lag.estimated;
-    }
-    const auto is_unknown = [&](const admin::PartitionRecordLag& p) { return on_topic(p) && p.committed && !p.end; };
-    if (std::ranges::any_of(group.partitions, is_unknown)) lag.reset();
+  for (admin::GroupRecordLag& group : lags) {
+    const admin::RecordLag& lag = group.topics[call.topic];
     rows.push_back(json::object{{"group", group.group},
                                 {"state", group.description.state},
                                 {"members", group.description.members.size()},
-                                {"lag", json::value_from(lag)},
-                                {"lag_estimated", estimated}});
+                                {"lag", json::value_from(lag.records)},
+                                {"lag_estimated", lag.estimated}});
   }
   co_return std::move(rows);
 }
@@ -214,6 +192,9 @@ Response reset_offsets(Call& call) {
   const std::vector<int32_t> partitions = call.body.ids("partitions");
   call.body.require(topic ? broker::valid_topic_name(*topic) : partitions.empty(), "topic",
                     "must be the name of a topic");
+  admin::GroupOffsets previewed;
+  for (Input& row : call.body.objects("offsets"))
+    previewed.push_back({{read_topic(row, "topic"), row.id("partition")}, row.integer("offset", 0)});
   KZ_CO_RETURN_IF_ERROR(co_await call.connect());
   call.change.summary = "Reset the offsets of group " + group;
   ShellCommand command = call.cluster->command("consumer-groups").word("--reset-offsets").option("--group", group);
@@ -230,9 +211,11 @@ Response reset_offsets(Call& call) {
 
   call.needs(kafka::AclOperation::kRead, kafka::ResourceType::kGroup, group);
   call.needs(kafka::AclOperation::kRead, kafka::ResourceType::kTopic, topic.value_or("*"));
-  const admin::GroupSet groups = options.groups;
+  if (!previewed.empty()) options.target = {admin::ResetTarget::Kind::kListed, 0, {{group, previewed}}};
   auto planned = co_await admin::plan_offset_reset(call.client(), std::move(options));
   const auto& plan = planned[group];
+  if (!plan && admin::is_missing_commit(plan.error()))
+    co_return api_failure(ApiErrc::kConflict, plan.error().message, "reset it to a specific offset");
   if (!plan) co_return std::unexpected(plan.error());
   if (plan->skip == admin::GroupReset::Skip::kActive) {
     co_return api_failure(ApiErrc::kConflict, "Group " + group + " has members; its state is " + plan->state,
@@ -240,14 +223,21 @@ Response reset_offsets(Call& call) {
   }
   if (plan->offsets.empty())
     co_return api_failure(ApiErrc::kNotFound, "Group " + group + " has no committed offsets", "choose a topic");
-  auto fetched = co_await admin::fetch_committed_offsets(call.client(), groups);
-  std::map<TopicPartition, std::optional<std::string>> committed;
-  for (const auto& entry : fetched[group].value_or(admin::GroupOffsets()))
-    committed[entry.first] = std::to_string(entry.second);
-  for (const auto& entry : plan->offsets)
-    call.change.add(entry.first.text(), committed[entry.first], std::to_string(entry.second));
+  json::array offsets;
+  for (const auto& [tp, offset] : plan->offsets) {
+    const auto before = plan->old_offset(tp).transform([](int64_t old) { return std::to_string(old); });
+    KZ_CO_RETURN_IF_ERROR(call.based_on("the offset of " + tp.text(), before.value_or("none"), std::to_string(offset)));
+    call.change.add(tp.text(), before, std::to_string(offset));
+    offsets.push_back(json::object{{"topic", tp.topic}, {"partition", tp.partition}, {"offset", offset}});
+  }
+  call.change.apply["offsets"] = std::move(offsets);
   for (const admin::ClampedOffset& clamped : plan->clamped) {
     if (clamped.requested == clamped.limit) continue;
+    if (!previewed.empty()) {
+      co_return api_failure(ApiErrc::kConflict,
+                            fmt::format("Offset {} is no longer in {}", clamped.requested, clamped.partition.text()),
+                            "nothing was changed; preview it again");
+    }
     call.change.warnings.push_back(fmt::format("Offset {} is outside of {}, so {} is used.", clamped.requested,
                                                clamped.partition.text(), clamped.limit));
   }
@@ -271,6 +261,7 @@ Response delete_offsets(Call& call) {
   admin::DeleteOffsetsPlan plan{group};
   for (const auto& entry : *fetched[group]) {
     if (entry.first.topic != topic) continue;
+    KZ_CO_RETURN_IF_ERROR(call.based_on("the offset of " + entry.first.text(), std::to_string(entry.second)));
     plan.partitions.insert(entry.first);
     call.change.add(entry.first.text(), std::to_string(entry.second), std::nullopt);
   }

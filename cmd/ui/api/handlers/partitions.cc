@@ -211,14 +211,18 @@ Response elect_leaders(Call& call) {
 Response get_transactions(Call& call) {
   const Page page(call.query);
   KZ_CO_RETURN_IF_ERROR(co_await call.connect());
-  admin::ListTransactionsOptions options;
+  admin::BrokerErrors silent;
+  admin::ListTransactionsOptions options{.left_out = &silent};
   KZ_CO_TRY(auto transactions, co_await admin::list_transactions(call.client(), std::move(options)));
   std::erase_if(transactions, [&page](const auto& transaction) { return !page.matches(transaction.transactional_id); });
   std::ranges::sort(transactions, {}, &admin::TransactionListing::transactional_id);
   json::array rows;
   for (const admin::TransactionListing& transaction : page.slice(transactions))
     rows.push_back(json::value_from(transaction));
-  co_return Page::result(transactions.size(), std::move(rows));
+  json::value result = Page::result(transactions.size(), std::move(rows));
+  const auto coordinators = co_await admin::check_transaction_coordinators(call.client());
+  if (!coordinators || !silent.empty()) result.get_object()["incomplete"] = true;
+  co_return std::move(result);
 }
 
 Response get_transaction(Call& call) {
@@ -231,13 +235,18 @@ Response get_transaction(Call& call) {
 
 Response get_hanging_transactions(Call& call) {
   admin::SearchScope scope{call.query.maybe_text("topic")};
-  admin::FindHangingOptions options;
+  std::map<TopicPartition, admin::AdminError> unchecked;
+  admin::FindHangingOptions options{.left_out = &unchecked};
   options.idle_minutes_min = call.query.maybe_integer("minutes", 0, INT32_MAX).value_or(options.idle_minutes_min);
   KZ_CO_RETURN_IF_ERROR(co_await call.connect());
   call.needs(kafka::AclOperation::kRead, kafka::ResourceType::kTopic, scope.topic.value_or("*"));
   KZ_CO_TRY(options.partitions, co_await admin::partitions_to_search(call.client(), std::move(scope)));
   KZ_CO_TRY(const auto hanging, co_await admin::find_hanging_transactions(call.client(), std::move(options)));
-  co_return json::value_from(hanging);
+  json::array rows = json::value_from(hanging).as_array();
+  for (const auto& [tp, error] : unchecked)
+    rows.push_back(
+        json::object{{"topic", tp.topic}, {"partition", tp.partition}, {"error", ApiError(error).to_json()}});
+  co_return std::move(rows);
 }
 
 Response abort_transaction(Call& call) {

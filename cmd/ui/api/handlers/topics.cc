@@ -144,11 +144,10 @@ Task<void> warn_of_groups(Call& call, std::vector<std::string> topics) {
     co_return;
   }
   std::vector<std::string> reading, stopped;
-  (*all)->for_each([&](const admin::GroupLag& group) {
-    const auto is_deleted = [&](const auto& p) { return std::ranges::count(topics, p.partition.topic) > 0; };
-    if (std::ranges::none_of(group.partitions, is_deleted)) return;
-    (group.description.members.empty() ? stopped : reading).push_back(group.group);
-  });
+  for (const admin::GroupRecordLag& group : **all) {
+    if (std::ranges::any_of(topics, [&](const std::string& topic) { return group.topics.contains(topic); }))
+      (group.description.members.empty() ? stopped : reading).push_back(group.group);
+  }
   const auto warn = [&](const char* text, const std::vector<std::string>& groups) {
     if (groups.empty()) return;
     call.change.warnings.push_back(

@@ -184,7 +184,9 @@ TEST_CASE("the lag is the log end offset minus the committed offset") {
   GroupsFixture f;
   const auto lags = f.run(fetch_group_lags(*f.admin, group_set({"g"})));
   REQUIRE(lags);
-  CHECK(lags->summaries().at(0).lag == 60);
+  std::optional<int64_t> lag;
+  lags->for_each([&lag](const GroupLag& group) { lag = group.partitions.at(0).lag(); });
+  CHECK(lag == 60);
 }
 
 }  // namespace

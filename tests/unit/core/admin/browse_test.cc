@@ -484,12 +484,11 @@ TEST_CASE("the lag counts records, not offsets") {
   CHECK((denied.records == 3 && denied.estimated && !denied.time_ms));
 }
 
-TEST_CASE("offsets beyond the end do not reduce the total lag") {
-  const std::string name;
-  const GroupDescription description;
-  const GroupLag group{
-      name, description, {{{"t", 0}, 2, 9, {}}, {{"t", 1}, INT64_MAX, 0, {}}, {{"t", 2}, INT64_MAX, 0, {}}}};
-  CHECK(group.total() == 7);
+TEST_CASE("a partition without a commit counts from its start, and an offset beyond the end does not reduce that") {
+  BrowseFixture f(2);
+  f.logs[1].append({{0, 0, "a"}, {1, 0, "b"}});
+  const GroupRecordLag group = lags_at(f, {INT64_MAX}).at(0);
+  CHECK((group.lag.records == 2 && group.lag.estimated && group.partitions.at(1).next_record == 0));
 }
 
 TEST_CASE("the requests for the lag of many groups are bounded") {

@@ -58,6 +58,7 @@ interface TextProps extends Labeled<string> {
   type?: "password" | "datetime-local";
   required?: boolean;
   pattern?: string;
+  step?: number;
   placeholder?: string;
   autocomplete?: string;
 }

@@ -70,7 +70,7 @@ export const formatLag = ({ lag, lag_estimated }: { lag?: Integer | null; lag_es
     title={
       lag && lag_estimated
         ? t(
-            "The real lag may be lower. This number counts offsets, including those of transaction markers and of records that compaction has removed.",
+            "The real lag may be lower. This number may include transaction markers, compacted records, and all records of partitions without a committed offset.",
           )
         : undefined
     }

@@ -99,8 +99,12 @@ export const findingsZh: Record<string, [message: string, remedy?: string]> = {
     "用 `$` 增加副本；offsets.topic.replication.factor 只在创建该主题时生效",
   ],
   "group_stalled": [
-    "消费组 {group} 在 {topic}-{partition}（停在偏移量 {offset}）{more=0?|和另外 {more} 个分区}上已超过 {seconds} 秒没有进展",
-    "查看成员 {member} 的日志",
+    "消费组 {group} 在 {topic}-{partition}（{offset?停在偏移量 {offset}|尚未提交偏移量}）{more=0?|和另外 {more} 个分区}上已超过 {seconds} 秒没有进展",
+    "查看成员 {member} 的日志{offset?|；如果它从最新偏移量开始消费，首次提交后此警告即消失}",
+  ],
+  "group_rebalancing": [
+    "消费组 {group} 反复重平衡：{seconds} 秒内有成员离开 {count} 次，最近一次是 {member}",
+    "查看该成员的日志：它可能在崩溃，或两次 poll 的间隔超过了 max.poll.interval.ms",
   ],
   "group_waits_for_transaction": [
     "消费组 {group} 在 {topic}-{partition} 上等待{transactional_id?事务 {transactional_id}|{producer_id?生产者 {producer_id} 的|一个}事务}，该事务从偏移量 {offset} 开始，至今未结束",

@@ -116,8 +116,8 @@ export const zh = {
   "Copy as JSON": "复制为 JSON",
   "Copy link": "复制链接",
   "Copy the equivalent command": "复制等效命令",
-  "The real lag may be lower. This number counts offsets, including those of transaction markers and of records that compaction has removed.":
-    "实际积压可能更少。此数值按偏移量计算，其中包含事务标记和已被压缩清理的消息。",
+  "The real lag may be lower. This number may include transaction markers, compacted records, and all records of partitions without a committed offset.":
+    "实际积压可能更少。此数值可能包含事务标记、已被压缩清理的消息，以及没有已提交偏移量的分区中的全部消息。",
   "Create ACL": "创建 ACL",
   "Create topic": "创建主题",
   "Create user": "创建用户",
@@ -285,6 +285,15 @@ export const zh = {
   "No consumer groups": "暂无消费组",
   "No consumer of this group is running.": "该消费组没有正在运行的消费者。",
   "No group reads this topic": "没有消费组读取此主题",
+  "An open transaction blocks {count} {count|partition|partitions}, such as {partition} at offset {offset}. Consumers with read_committed wait until it ends.":
+    "未结束的事务阻塞了 {count} 个分区，例如 {partition} 的偏移量 {offset}。read_committed 消费者会等到事务结束。",
+  "{count} {count|partition|partitions} could not be checked, such as {partition}: {reason}":
+    "有 {count} 个分区无法检查，例如 {partition}：{reason}",
+  "Transactions may be missing, because a transaction coordinator is offline.":
+    "有事务协调器离线，部分事务可能未显示。",
+  "Skip": "跳过",
+  "No known transactions": "没有已知的事务",
+  "No hanging transactions in the other partitions": "其余分区没有悬挂事务",
   "No hanging transactions": "没有悬挂事务",
   "No leader": "无 Leader",
   "No limit": "不限制",

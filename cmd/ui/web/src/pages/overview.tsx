@@ -102,13 +102,13 @@ export function OverviewPage() {
             {({ groups }) => (
               <Table
                 label={t("Groups with the most lag")}
-                rows={[...groups].sort((a, b) => Number(b.lag) - Number(a.lag)).slice(0, ROWS_MAX)}
+                rows={groups.slice(0, ROWS_MAX)}
                 rowKey={(row) => row.group}
                 empty={<NoGroups title={t("No consumer groups")} />}
                 columns={[
                   groupColumns().group,
                   groupColumns().state,
-                  { title: t("Lag"), class: "numeric", cell: ({ lag }) => formatLag({ lag, lag_estimated: true }) },
+                  { title: t("Lag"), class: "numeric", cell: formatLag },
                 ]}
               />
             )}

@@ -6,7 +6,7 @@ import { can } from "../api/session";
 import type { Schema } from "../api/types";
 import { Button } from "../components/button";
 import { confirmChange } from "../components/change";
-import { Facts } from "../components/display";
+import { Facts, Notice } from "../components/display";
 import { SearchBox, Select } from "../components/form";
 import { BrokerLink, formatOffset, State, TopicLink } from "../components/kafka";
 import { PageHeader } from "../components/page";
@@ -42,22 +42,34 @@ function HangingTransactions() {
   const [minutes, setMinutes] = useState("15");
   const query = useQuery("/hanging-transactions", { minutes: Number(minutes) }, { refreshMs: 0 });
   const options = [0, 1, 15, 60].map((count) => [String(count), t("Idle for {count} min or more", { count })] as const);
+  const unchecked = query.data?.filter((row) => "error" in row) ?? [];
   return (
     <Panel
       title={t("Hanging transactions")}
       tools={<Select label={t("Idle time")} value={minutes} onChange={setMinutes} options={options} />}
     >
+      {unchecked[0] && (
+        <Notice tone="warn">
+          {t("{count} {count|partition|partitions} could not be checked, such as {partition}: {reason}", {
+            count: unchecked.length,
+            partition: `${unchecked[0].topic}-${unchecked[0].partition}`,
+            reason: unchecked[0].error.message,
+          })}
+        </Notice>
+      )}
       <Loaded query={query}>
         {(rows) => (
           <Table
             label={t("Hanging transactions")}
-            rows={rows}
+            rows={rows.filter((row) => "producer_id" in row)}
             rowKey={(row) => `${row.topic} ${row.partition} ${row.producer_id}`}
             empty={
               <Empty
-                icon="ok"
-                tone="good"
-                title={t("No hanging transactions")}
+                icon={unchecked.length ? "transaction" : "ok"}
+                tone={unchecked.length ? "warn" : "good"}
+                title={
+                  unchecked.length ? t("No hanging transactions in the other partitions") : t("No hanging transactions")
+                }
                 text={t(
                   "A transaction hangs if it is open in a partition, but no coordinator will commit or abort it. Consumers with read_committed cannot read past it.",
                 )}
@@ -91,6 +103,9 @@ export function TransactionsPage() {
     <>
       <PageHeader title={t("Transactions")} />
       <Panel tools={<SearchBox label={t("Filter transactional IDs")} {...search} />}>
+        {query.data?.incomplete && (
+          <Notice tone="warn">{t("Transactions may be missing, because a transaction coordinator is offline.")}</Notice>
+        )}
         <Loaded query={query}>
           {({ total, items }) => (
             <Table
@@ -103,7 +118,7 @@ export function TransactionsPage() {
                 <EmptyList
                   filter={filter}
                   icon="transaction"
-                  title={t("No transactions")}
+                  title={query.data?.incomplete ? t("No known transactions") : t("No transactions")}
                   text={t("Producers that set transactional.id appear here.")}
                 />
               }

@@ -6,12 +6,20 @@ import { t } from "../../i18n";
 
 type Target = PostBody<"/reset-offsets">["to"];
 
-export function ResetOffsets({ group, topics }: { group: string; topics: string[] }) {
+interface ResetProps {
+  group: string;
+  /** The topics that the group reads. */
+  topics: string[];
+  /** Fills in the form so that the group skips this record. */
+  skip?: { topic: string; partition: number; offset: number | bigint };
+}
+
+export function ResetOffsets({ group, topics, skip }: ResetProps) {
   const [form, bind] = useForm({
-    to: "earliest" as Target,
-    topic: "",
-    partitions: "",
-    offset: "",
+    to: (skip ? "offset" : "earliest") as Target,
+    topic: skip?.topic ?? "",
+    partitions: String(skip?.partition ?? ""),
+    offset: skip ? String(BigInt(skip.offset) + 1n) : "",
     time: "",
     shift: "",
   });
@@ -25,7 +33,11 @@ export function ResetOffsets({ group, topics }: { group: string; topics: string[
   return (
     <ChangeDialog title={t("Reset offsets")} destructive request={request}>
       <div class="columns">
-        <SelectField label={t("Topic")} options={[["", t("All topics")], ...topics]} {...bind("topic")} />
+        {topics.length > 0 ? (
+          <SelectField label={t("Topic")} options={[["", t("All topics")], ...topics]} {...bind("topic")} />
+        ) : (
+          <TextField label={t("Topic")} required {...bind("topic")} />
+        )}
         {form.topic && (
           <TextField
             label={t("Partitions")}
@@ -48,9 +60,11 @@ export function ResetOffsets({ group, topics }: { group: string; topics: string[
           {...bind("to")}
         />
         {form.to === "offset" && <TextField label={t("Offset")} required pattern={DIGITS} {...bind("offset")} />}
-        {form.to === "timestamp" && <TextField label={t("Time")} required type="datetime-local" {...bind("time")} />}
+        {form.to === "timestamp" && (
+          <TextField label={t("Time")} required type="datetime-local" step={1} {...bind("time")} />
+        )}
         {form.to === "shift" && (
-          <TextField label={t("Shift")} required pattern={`-?${DIGITS}`} placeholder="-100" {...bind("shift")} />
+          <TextField label={t("Shift")} required pattern={`[+\\-]?${DIGITS}`} placeholder="-100" {...bind("shift")} />
         )}
       </div>
       <p class="muted">{t("Stop the group's consumers first. Offsets can be reset only while it has no members.")}</p>

@@ -17,7 +17,29 @@ import { navigate, pageHref } from "../../lib/router";
 import { recordHref } from "../records/position";
 import { deleteGroups, DeleteOffsets, ResetOffsets } from "./dialogs";
 
-function Offsets({ partitions }: { partitions: Schema<"PartitionLag">[] }) {
+const skipRecord = ({ group, topic, partition }: Schema<"PartitionLag">, offset: number | bigint) =>
+  openDialog(<ResetOffsets group={group} topics={[topic]} skip={{ topic, partition, offset }} />);
+
+function OpenTransactions({ partitions }: { partitions: Schema<"PartitionLag">[] }) {
+  const blocked = partitions.filter((row) => row.open_transaction_offset !== null);
+  const [first] = blocked;
+  if (!first) return null;
+  return (
+    <Notice tone="warn">
+      {t(
+        "An open transaction blocks {count} {count|partition|partitions}, such as {partition} at offset {offset}. Consumers with read_committed wait until it ends.",
+        {
+          count: blocked.length,
+          partition: `${first.topic}-${first.partition}`,
+          offset: String(first.open_transaction_offset),
+        },
+      )}{" "}
+      <a href={pageHref(["transactions"])}>{t("Transactions")}</a>
+    </Notice>
+  );
+}
+
+function Offsets({ partitions, resettable }: { partitions: Schema<"PartitionLag">[]; resettable: boolean }) {
   const max = partitions.reduce((most, row) => Math.max(most, Number(row.lag)), 0);
   return (
     <Table
@@ -47,14 +69,21 @@ function Offsets({ partitions }: { partitions: Schema<"PartitionLag">[] }) {
         can("read") && {
           actions: (row) =>
             row.next_record_offset !== null && (
-              <a
-                class="button small"
-                aria-label={t("Next record")}
-                href={recordHref(row.topic, row.partition, row.next_record_offset)}
-              >
-                <span class="secondary">{t("Next record")}</span>
-                <Icon name="right" />
-              </a>
+              <>
+                <a
+                  class="button small"
+                  aria-label={t("Next record")}
+                  href={recordHref(row.topic, row.partition, row.next_record_offset)}
+                >
+                  <span class="secondary">{t("Next record")}</span>
+                  <Icon name="right" />
+                </a>
+                {resettable && (
+                  <Button small onClick={() => skipRecord(row, row.next_record_offset!)}>
+                    {t("Skip")}
+                  </Button>
+                )}
+              </>
             ),
         },
       ]}
@@ -131,6 +160,7 @@ export function GroupPage({ group }: { group: string }) {
         <Stat label={t("Type")}>{detail?.type ?? NONE}</Stat>
         <Stat label={t("Assignor")}>{detail?.assignment_strategy || NONE}</Stat>
       </Stats>
+      {detail && <OpenTransactions partitions={detail.partitions} />}
       {otherType && (
         <Notice>{t("This is not a consumer group. The console does not list its members or change it.")}</Notice>
       )}
@@ -139,7 +169,9 @@ export function GroupPage({ group }: { group: string }) {
       )}
       {(!otherType || !detail || topics.length > 0) && (
         <Panel title={t("Offsets")}>
-          <Loaded query={query}>{({ partitions }) => <Offsets partitions={partitions} />}</Loaded>
+          <Loaded query={query}>
+            {({ partitions }) => <Offsets partitions={partitions} resettable={can("admin") && !otherType} />}
+          </Loaded>
         </Panel>
       )}
       {detail?.consumer_group && (

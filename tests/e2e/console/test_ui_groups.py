@@ -1,0 +1,235 @@
+"""Consumer groups and transactions in the console and in the commands: lag, resets, rebalances and outages."""
+
+import contextlib
+import json
+
+import confluent_kafka
+import pytest
+
+import kzlib
+from kzlib.kafka.cluster import Cluster
+from kzlib.tools import console
+from kzlib.tools.terminal import Terminal
+
+
+@pytest.fixture(scope="module")
+def cluster(kz, tmp_path_factory):
+    properties = "offsets.topic.num.partitions=2\ngroup.initial.rebalance.delay.ms=0\n"
+    dev = kzlib.Dev(kz, tmp_path_factory.mktemp("dev"), [], properties)
+    yield dev.start()
+    dev.stop()
+
+
+@pytest.fixture
+def api(cluster):
+    return console.Api(console.dev_url(cluster))
+
+
+def fill(cluster, topic, count, partitions=1):
+    cluster.create_topic(topic, partitions)
+    cluster.tool("produce", topic, "-p", partitions - 1, input="record\n" * count, check=0)
+
+
+def printed(cluster, *words):
+    return json.loads(cluster.tool(*words, "-o", "json").stdout)
+
+
+def commit(api, topic, offset, **more):
+    api.post("reset-offsets", {"group": topic, "topic": topic, "to": "offset", "value": offset, **more})
+
+
+def committed(api, topic):
+    return [p["current_offset"] for p in api.get("group", group=topic)["partitions"]]
+
+
+def open_transaction(bootstrap, topic, **more):
+    producer = confluent_kafka.Producer({"bootstrap.servers": bootstrap, "transactional.id": topic})
+    producer.init_transactions()
+    producer.begin_transaction()
+    producer.produce(topic, b"x", **more)
+    producer.flush()
+    return producer
+
+
+@contextlib.contextmanager
+def member(cluster, topic, name="worker", **settings):
+    """A member of the group `topic` that commits nothing."""
+    settings = {"enable.auto.commit": False, "auto.offset.reset": "earliest", "client.id": name, **settings}
+    consumer = confluent_kafka.Consumer({"bootstrap.servers": cluster.bootstrap, "group.id": topic, **settings})
+    consumer.subscribe([topic])
+    with contextlib.closing(consumer):
+        yield consumer
+
+
+def assert_lag_everywhere(cluster, api, group, lag):
+    def of(rows):
+        return [row["lag"] for row in rows if row["group"] == group]
+
+    assert of(printed(cluster, "lag")) == [lag]
+    assert of(printed(cluster, "status")["groups"]) == [lag]
+    assert api.get("group", group=group)["lag"] == lag
+    assert of(api.get("groups", details=True, sort="lag")["items"]) == [lag]
+    kzlib.wait_for("the topic's page", lambda: of(api.get(f"topics/{group}/groups")) == [lag])
+    kzlib.wait_for("the overview", lambda: of(api.get("status")["groups"]) == [lag])
+    with console.Console(cluster.kz, cluster.dir / group, "-b", cluster.bootstrap) as fresh:
+        history = fresh.api()
+        assert kzlib.wait_for("the history", lambda: history.get("lag-history", group=group))[0]["lag"] == lag
+    wait = cluster.kz, "dev", "wait", "group", group, "--data-dir", cluster.data, "--timeout", 0, "--lag"
+    kzlib.run(*wait, lag, check=0)
+    assert lag == 0 or f"a lag of {lag}," in kzlib.run(*wait, lag - 1, check=1).stderr
+
+
+def test_transaction_markers_are_no_lag(cluster, api, topic):
+    cluster.create_topic(topic)
+    open_transaction(cluster.bootstrap, topic).commit_transaction()
+    open_transaction(cluster.bootstrap, topic).abort_transaction()
+    kzlib.wait_for("the markers", lambda: printed(cluster, "get-offsets", "--topic", topic)[0]["offset"] == 4)
+    commit(api, topic, 1)
+    assert_lag_everywhere(cluster, api, topic, 0)
+    assert printed(cluster, "consumer-groups", "--describe", "--group", topic)[0]["lag"] == 3
+
+
+def test_deleted_records_are_no_lag(cluster, api, topic, tmp_path):
+    fill(cluster, topic, 132)
+    commit(api, topic, 0)
+    (tmp_path / "plan").write_text(json.dumps({"partitions": [{"topic": topic, "partition": 0, "offset": 18}]}))
+    cluster.tool("delete-records", "--offset-json-file", tmp_path / "plan", check=0)
+    assert_lag_everywhere(cluster, api, topic, 114)
+
+
+def test_a_consumer_that_is_stuck_before_its_first_commit(cluster, api, topic):
+    fill(cluster, topic, 500, partitions=2)
+    with member(cluster, topic) as consumer:
+        kzlib.wait_for("a record", lambda: consumer.poll(0.1))
+        assert_lag_everywhere(cluster, api, topic, 500)
+        stuck = api.get("group", group=topic)["partitions"][1]
+        assert (stuck["current_offset"], stuck["next_record_offset"], stuck["lag_estimated"]) == (None, 0, True)
+        warning = f"group {topic} has not advanced for more than 1 s on {topic}-1 (it has committed no offset there)"
+        kzlib.wait_for("the warning", lambda: warning in cluster.tool("lag", "--stalled-after", 1).stderr)
+    assert api.get("group", group=topic)["lag"] is None
+    commit(api, topic, 0, partitions=[0])
+    assert api.get("group", group=topic)["lag"] == 500
+    commit(api, topic, 1, partitions=[1])
+    assert api.get("group", group=topic)["lag"] == 499
+
+
+def test_a_group_behind_an_open_transaction(cluster, api, topic):
+    fill(cluster, topic, 2)
+    producer = open_transaction(cluster.bootstrap, topic)
+    cluster.tool("produce", topic, input="plain\n" * 5, check=0)
+    for offset, blocked_at in (1, None), (2, 2), (4, None):
+        commit(api, topic, offset)
+        assert api.get("group", group=topic)["partitions"][0]["open_transaction_offset"] == blocked_at
+    producer.abort_transaction()
+
+
+def test_a_watched_group_shows_its_largest_lag_first(cluster, api, topic, tmp_path):
+    fill(cluster, topic, 777, partitions=60)
+    commit(api, topic, 0)
+    terminal = Terminal([cluster.kz, "lag", topic, "-b", cluster.bootstrap, "--watch"], tmp_path)
+    terminal.expect(rf"total lag 777 in 60 partitions[^\n]*\n[^\n]*PARTITION[^\n]*\n[^\n]*{topic} +59 ")
+    terminal.type("\x03")
+    terminal.end()
+
+
+def previewed(api, body):
+    return {**body, **api.post("reset-offsets", body, dry_run=True)["apply"]}
+
+
+def test_a_reset_commits_the_previewed_offsets_however_often_it_is_applied(cluster, api, topic):
+    fill(cluster, topic, 100)
+    commit(api, topic, 60)
+    shift = previewed(api, {"group": topic, "to": "shift", "value": 1})
+    for _ in range(2):
+        api.post("reset-offsets", shift)
+        assert committed(api, topic) == [61]
+    latest = previewed(api, {"group": topic, "to": "latest"})
+    cluster.tool("produce", topic, input="later\n", check=0)
+    api.post("reset-offsets", latest)
+    assert committed(api, topic) == [100]
+
+
+def test_a_reset_conflicts_with_a_commit_or_a_deletion_after_its_preview(cluster, api, topic, tmp_path):
+    fill(cluster, topic, 100)
+    commit(api, topic, 60)
+    earliest = previewed(api, {"group": topic, "to": "earliest"})
+    commit(api, topic, 75)
+    response = api.request("POST", "reset-offsets", earliest)
+    assert response.status == 409 and "was 60 and is now 75" in response.json["error"]["message"]
+    earliest = previewed(api, {"group": topic, "to": "earliest"})
+    (tmp_path / "plan").write_text(json.dumps({"partitions": [{"topic": topic, "partition": 0, "offset": 5}]}))
+    cluster.tool("delete-records", "--offset-json-file", tmp_path / "plan", check=0)
+    assert api.error("reset-offsets", earliest)["message"] == f"Offset 0 is no longer in {topic}-0"
+    assert committed(api, topic) == [75]
+
+
+@pytest.mark.parametrize("meanwhile, status, result", [(60, 0, 61), (61, 0, 61), (75, 1, 75)])
+def test_the_question_of_a_reset_shows_its_plan(cluster, api, topic, tmp_path, meanwhile, status, result):
+    fill(cluster, topic, 100)
+    commit(api, topic, 60)
+    terminal = Terminal([cluster.kz, "group", "reset", topic, "--to", "+1", "-b", cluster.bootstrap], tmp_path)
+    terminal.expect(r"(?s)OLD-OFFSET +NEW-OFFSET.* 0 +60 +61\s.*\[y/N\] ")
+    commit(api, topic, meanwhile)
+    terminal.type("y\r")
+    if status:
+        terminal.expect("was 60 and is now 75, so nothing was reset")
+    assert (terminal.end(), committed(api, topic)) == (status, [result])
+
+
+def test_a_reset_names_a_partition_that_does_not_exist(cluster, api, topic):
+    fill(cluster, topic, 1)
+    commit(api, topic, 0)
+    error = api.error("reset-offsets", {"group": topic, "topic": topic, "partitions": [99], "to": "latest"})
+    assert (error["code"], error["message"]) == ("not_found", f"There is no partition {topic}-99")
+    reset = "group", "reset", topic, "--topic"
+    assert f"no partition {topic}-99" in cluster.tool(*reset, f"{topic}:99", "--to", "latest", check=1).stderr
+    cluster.tool(*reset, topic, "--to", "2024-05-01 16:30:45", check=0)
+
+
+
+def test_a_group_that_keeps_rebalancing(cluster, api, topic):
+    def warnings(status):
+        return [w["arguments"] for w in status["warnings"] if w["code"] == "group_rebalancing" and topic in w["warning"]]
+
+    def settle(*members):
+        def is_settled():
+            for each in members:
+                each.poll(0.05)
+            return [len(each.assignment()) for each in members] == [2 // len(members)] * len(members)
+
+        kzlib.wait_for(f"{len(members)} members", is_settled)
+
+    cluster.create_topic(topic, 2)
+    settings = {"heartbeat.interval.ms": 100}
+    with member(cluster, topic, "steady", **settings) as steady:
+        settle(steady)
+        for _ in range(3):
+            assert warnings(printed(cluster, "status")) == []
+            with member(cluster, topic, "flapping", **settings) as flapping:
+                settle(steady, flapping)
+            settle(steady)
+        [found] = warnings(printed(cluster, "status"))
+        assert (found["group"], found["member"], found["count"]) == (topic, "flapping on 127.0.0.1", 3)
+        assert f"group {topic} keeps rebalancing" in cluster.tool("lag", topic, check=0).stderr
+        kzlib.wait_for("the overview", lambda: warnings(api.get("status")))
+
+
+def test_transactions_while_a_partition_and_the_coordinator_are_offline(kz, tmp_path):
+    extra = "transaction.state.log.replication.factor=1\ntransaction.state.log.min.isr=1\n"
+    with contextlib.closing(Cluster(kz, tmp_path, extra=extra)) as c:
+        c.tool("topics", "create", "__transaction_state", "--replica-assignment", "1", check=0)
+        c.tool("topics", "create", "t", "--replica-assignment", "0,1", check=0)
+        producer = open_transaction(c.bootstrap, "t", partition=0)
+        c.brokers[1].stop()
+        for broker in c.running():
+            kzlib.wait_for("no leader", lambda: c.partitions("t", broker)[1][0] < 0)
+        with console.Console(kz, tmp_path / "console", "-b", f"127.0.0.1:{c.brokers[0].port}") as started:
+            api = started.api()
+            assert api.get("transactions") == {"total": 0, "items": [], "incomplete": True}
+            rows = api.get("hanging-transactions", topic="t", minutes=0)
+            assert [row["partition"] for row in rows] == [0, 1]  # the open transaction is not called hanging
+            assert "__transaction_state are offline" in rows[0]["error"]["message"]
+            assert "t-1 is offline" in rows[1]["error"]["message"]
+        assert "their transactions are unknown" in c.tool("transactions", "list", check=1).stderr
+        assert "left out t-1" in c.tool("transactions", "find-hanging", "--topic", "t", check=1).stderr
+        del producer
