@@ -5,9 +5,9 @@
 #include <boost/json/serialize.hpp>
 
 #include "cmd/dev/dev_groups.h"
+#include "cmd/dev/suggest_dev.h"
 #include "cmd/ui/api/common/shell_command.h"
 #include "core/base/log.h"
-#include "core/text/escape.h"
 #include "core/text/join.h"
 #include "core/text/number.h"
 #include "core/text/text.h"
@@ -76,7 +76,8 @@ Fallible<std::vector<ServerStatus>> select_servers(DevCluster& cluster, Action a
   // After `kill controller`, `start controller` means the same server, although another one has the role now.
   std::vector<ServerStatus> servers = cluster.snapshot().servers();
   std::erase_if(servers, [&](const ServerStatus& s) {
-    const bool returns = !s.healthy() && action != Action::kRestart && state_after(action, s) == State::kRunning;
+    const bool returns = !s.healthy() && action != Action::kRestart &&
+                         state_after(action, s, cluster.options().data_dir) == State::kRunning;
     return !returns || (selector && s.selected_as != selector);
   });
   if (!servers.empty() || !selector) return servers;
@@ -111,7 +112,7 @@ Outcome change_servers(DevCluster& cluster, ui::DevRequest& request) {
   if (verb == "kill") change.warnings.emplace_back("This simulates a crash: there is no controlled shutdown.");
   json::array names;
   for (const ServerStatus& s : servers) {
-    KZ_TRY(const State next, state_after(action, s));
+    KZ_TRY(const State next, state_after(action, s, cluster.options().data_dir));
     log_verb(request, change.command.text() + ": " + s.title());
     if (!request.dry_run) KZ_RETURN_IF_ERROR(cluster.apply(action, s));
     names.emplace_back(s.name());
@@ -225,10 +226,11 @@ std::string option_of_field(std::string field) {
 }
 
 Outcome add_fault(DevCluster& cluster, ui::DevRequest& request) {
-  KZ_TRY(FaultRule rule, parse_rule(request.input));
+  KZ_TRY(FaultRule rule, parse_rule(request.input, cluster.options().data_dir));
   if (rule.broker) KZ_RETURN_IF_ERROR(cluster.find(std::to_string(*rule.broker)));
   if (cluster.rules().all().size() >= kRulesMax)
-    return failure(fmt::format("there are already {} faults", kRulesMax), "`kz dev fault clear` removes them");
+    return failure(fmt::format("there are already {} faults", kRulesMax),
+                   suggest_dev({"fault", "clear"}, cluster.options().data_dir) + " removes them");
   if (!request.dry_run) rule = cluster.rules().add(rule);
   DevChange change("fault add");
   for (const auto& field : rule.definition()) {
@@ -248,7 +250,8 @@ Fallible<FaultRule> find_fault(DevCluster& cluster, int64_t id) {
   for (const FaultRule& rule : cluster.rules().all()) {
     if (rule.id == id) return rule;
   }
-  return failure(fmt::format("there is no fault {}", id), "see `kz dev fault list`", Errc::kNotFound);
+  return failure(fmt::format("there is no fault {}", id),
+                 "see " + suggest_dev({"fault", "list"}, cluster.options().data_dir), Errc::kNotFound);
 }
 
 Outcome remove_faults(DevCluster& cluster, ui::DevRequest& request) {
@@ -300,16 +303,6 @@ Outcome wait_stable(DevCluster& cluster, ui::DevRequest& request) {
   return get_status(cluster, request);
 }
 
-// Makes the `kz dev` command in a failure's hint select this instance.
-Outcome with_data_dir(Outcome outcome, const std::string& data_dir) {
-  if (outcome) return outcome;
-  std::string& hint = outcome.error().hint;
-  const size_t begin = hint.find("`kz dev ");
-  const size_t end = begin == std::string::npos ? begin : hint.find('`', begin + 1);
-  if (end != std::string::npos) hint.insert(end, " --data-dir " + shell_quote_for_display(data_dir));
-  return outcome;
-}
-
 Outcome execute(DevCluster& cluster, ui::DevRequest& request) {
   static constexpr std::pair<std::string_view, Outcome (*)(DevCluster&, ui::DevRequest&)> kOperations[] = {
       {"GET status", get_status},     {"POST servers", change_servers}, {"POST expire-session", expire_session},
@@ -317,7 +310,7 @@ Outcome execute(DevCluster& cluster, ui::DevRequest& request) {
       {"GET wait-fault", wait_fault}, {"GET wait-group", wait_group},   {"GET wait-stable", wait_stable},
       {"POST evict", evict},          {"GET requests", list_requests}};
   for (const auto& [name, operation] : kOperations) {
-    if (name == request.operation) return with_data_dir(operation(cluster, request), cluster.options().data_dir);
+    if (name == request.operation) return operation(cluster, request);
   }
   return failure("unknown request", "use the kz that started this cluster", Errc::kNotFound);
 }

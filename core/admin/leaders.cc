@@ -142,7 +142,7 @@ LeaderSearch::Round LeaderSearch::group_by_leader() {
     const ErrorCode error = topic.error == ErrorCode::kNone ? ErrorCode::kLeaderNotAvailable : topic.error;
     AdminError failure = AdminError::of(error);
     if (exists && error == ErrorCode::kLeaderNotAvailable) {
-      client::Stall stall;
+      client::Stall stall{.target = client_.calls().client().config().target};
       client::explain_no_leader(tp, &found->second, stall);
       std::string text = stall.cause;
       failure = std::move(failure).explained(client_.calls().client().config(), std::move(stall), std::move(text));

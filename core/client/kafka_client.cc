@@ -147,7 +147,7 @@ bool KafkaClient::no_broker_reachable() {
 }
 
 Stall KafkaClient::explain(const Wait& wait) {
-  Stall out{wait.goal, now() - wait.since, {}, {}};
+  Stall out{.goal = wait.goal, .waited = now() - wait.since, .target = config_.target};
   if (!has_metadata_) try_all_bootstrap_servers();
 
   const bool coordinator = wait.node >= 0 && cluster_.nodes.contains(coordinator_of(wait.node));
@@ -181,7 +181,7 @@ Stall KafkaClient::explain(const Wait& wait) {
   if (registered) peer = "broker " + std::to_string(broker) + " at " + states.front().address.text();
   if (wait.error == kafka::ErrorCode::kNone) {
     out.cause = (peer.empty() ? "the cluster" : peer) + " has not responded yet";
-    out.remedy = "if this lasts, see the broker's log and `kz doctor`";
+    out.remedy = "if this lasts, see the broker's log and " + out.suggest({"kz", "doctor"});
     return out;
   }
 

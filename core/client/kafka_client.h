@@ -29,6 +29,8 @@ struct KafkaClientConfig : ConnectionsConfig {
   bool warn_bootstrap = true;  // log "Bootstrap broker ... disconnected", as producers and consumers do
   // A timeout has the message of Java's client, and its cause only as a detail. Otherwise the message names the cause.
   bool apache_messages = true;
+  // The options that select this cluster in the commands that a remedy suggests, such as {"-b", "kafka1:9092"}.
+  CommandWords target{};
   // Optional. Returns what the host knows about an address that refuses connections, or "".
   std::function<std::string(const HostPort&)> refusal_hint{};
 };

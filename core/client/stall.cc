@@ -8,7 +8,6 @@
 
 #include "core/base/error_text.h"
 #include "core/text/duration.h"
-#include "core/text/escape.h"
 #include "core/text/join.h"
 
 namespace kz::client {
@@ -27,13 +26,14 @@ void set_cause(Stall& out, std::string cause, std::string remedy, bool hopeless 
 // hopeless only if there is no follower.
 void explain_too_few_replicas(const TopicPartition& tp, const PartitionInfo* p, Stall& out) {
   if (p == nullptr || p->replicas.size() != 1) {
-    return set_cause(out, fmt::format("{} has fewer in-sync replicas than min.insync.replicas", tp.text()),
-                     "`kz status` shows which replicas are missing, or that the topic has too few");
+    return set_cause(
+        out, fmt::format("{} has fewer in-sync replicas than min.insync.replicas", tp.text()),
+        out.suggest({"kz", "status"}) + " shows which replicas are missing, or that the topic has too few");
   }
   set_cause(out,
             fmt::format("{} has one replica, and its leader rejects writes for too few in-sync replicas", tp.text()),
-            fmt::format("if min.insync.replicas is above 1, lower it with `kz configs set {} min.insync.replicas=1`",
-                        tp.topic),
+            "if min.insync.replicas is above 1, lower it with " +
+                out.suggest({"kz", "configs", "set", tp.topic, "min.insync.replicas=1"}),
             true);
 }
 
@@ -42,6 +42,11 @@ void explain_too_few_replicas(const TopicPartition& tp, const PartitionInfo* p, 
 std::string Stall::failure_text() const {
   return fmt::format("gave up after {} waiting for {}: {}", format_duration_ms((waited + ms(500)) / ms(1)), goal,
                      cause);
+}
+
+std::string Stall::suggest(CommandWords command) const {
+  command.insert(command.end(), target.begin(), target.end());
+  return quoted_command(command);
 }
 
 void explain_connections(std::span<const ConnectionState> states, BrokerId broker, Stall& out) {
@@ -56,8 +61,7 @@ void explain_connections(std::span<const ConnectionState> states, BrokerId broke
   if (broker >= 0) at = fmt::format("{} (advertised by broker {})", at, broker);
 
   const std::string correct = broker >= 0 ? "correct the broker's advertised.listeners" : "correct the address";
-  const std::string tests_address =
-      "`kz doctor " + shell_quote_for_display(shown.address.text()) + "` tests that address";
+  const std::string tests_address = quoted_command({"kz", "doctor", shown.address.text()}) + " tests that address";
   const bool never_worked = std::ranges::none_of(states, &ConnectionState::responded);
 
   if (shown.resolving) {
@@ -96,11 +100,13 @@ void explain_connections(std::span<const ConnectionState> states, BrokerId broke
 
 void explain_no_leader(const TopicPartition& tp, const PartitionInfo* partition, Stall& out) {
   if (partition == nullptr || partition->can_have_leader()) {
-    return set_cause(out, tp.text() + " has no leader yet", "if no election ends this, `kz status` shows why");
+    return set_cause(out, tp.text() + " has no leader yet",
+                     "if no election ends this, " + out.suggest({"kz", "status"}) + " shows why");
   }
   const BrokerIds& awaited = partition->isr.empty() ? partition->replicas : partition->isr;
   set_cause(out, tp.text() + " is offline",
-            fmt::format("it needs the replica on broker {}; `kz status` shows the alternatives", join(awaited, " or ")),
+            "it needs the replica on broker " + join(awaited, " or ") + "; " + out.suggest({"kz", "status"}) +
+                " shows the alternatives",
             true);
 }
 
@@ -116,35 +122,38 @@ void explain_error(const Wait& wait, const Cluster& cluster, const std::string& 
       return explain_too_few_replicas(tp, cluster.find(tp), out);
     case ErrorCode::kOffsetNotAvailable:
       return set_cause(out, fmt::format("the new leader of {} has not committed its log yet", tp.text()),
-                       "that takes a fetch by each in-sync replica, and at least min.insync.replicas of them; "
-                       "`kz status` shows the replicas");
+                       "that takes a fetch by each in-sync replica, and at least min.insync.replicas of them; " +
+                           out.suggest({"kz", "status"}) + " shows the replicas");
     case ErrorCode::kKafkaStorageError:
       return set_cause(out, fmt::format("{} reports a storage error", who),
-                       "`kz status` shows whether a disk is full or has failed", true);
+                       out.suggest({"kz", "status"}) + " shows whether a disk is full or has failed", true);
     case ErrorCode::kUnknownTopicOrPartition:
       if (tp.topic.empty() || tp.partition >= 0) break;
       return set_cause(out, fmt::format("topic {} does not exist", tp.topic),
-                       fmt::format("`kz topics create {}` creates it", tp.topic), true);
+                       out.suggest({"kz", "topics", "create", tp.topic}) + " creates it", true);
     case ErrorCode::kBrokerNotAvailable:
       if (wait.node < 0) break;
       return set_cause(out, fmt::format("broker {} is not registered", wait.node),
                        "start it, or choose a registered one: " + join(std::views::keys(cluster.nodes), ", "), true);
     case ErrorCode::kNotController:
-      return set_cause(out, "the cluster has no active controller", "`kz status` shows whether ZooKeeper has a quorum");
+      return set_cause(out, "the cluster has no active controller",
+                       out.suggest({"kz", "status"}) + " shows whether ZooKeeper has a quorum");
     case ErrorCode::kCoordinatorNotAvailable:
-      return set_cause(out, "no coordinator is available",
-                       "`kz doctor` checks its internal topic, and the replication factor for creating it");
+      return set_cause(
+          out, "no coordinator is available",
+          out.suggest({"kz", "doctor"}) + " checks its internal topic, and the replication factor for creating it");
     case ErrorCode::kRebalanceInProgress:
       return set_cause(
           out, "the group is rebalancing",
           "a member that was killed or hangs delays this until its session or max.poll.interval.ms expires");
     case ErrorCode::kThrottlingQuotaExceeded:
-      return set_cause(out, who + " throttles this client", "`kz doctor` lists the quotas that are too low");
+      return set_cause(out, who + " throttles this client",
+                       out.suggest({"kz", "doctor"}) + " lists the quotas that are too low");
     default:
       break;
   }
   set_cause(out, fmt::format("{} responds with {}", who, kafka::error_name(wait.error)),
-            "if this lasts, `kz status` shows why");
+            "if this lasts, " + out.suggest({"kz", "status"}) + " shows why");
 }
 
 }  // namespace kz::client

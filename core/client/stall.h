@@ -13,6 +13,7 @@
 #include "core/client/broker_connections.h"
 #include "core/client/cluster.h"
 #include "core/kafka/error.h"
+#include "core/text/command_words.h"
 
 namespace kz::client {
 
@@ -37,12 +38,15 @@ struct Wait {
 
 // A Wait and its explanation.
 struct Stall {
-  std::string goal;
+  std::string goal{};
   Duration waited{};
-  std::string cause;      // such as "nothing is listening at localhost:9092"
-  std::string remedy;     // may be empty
+  std::string cause{};    // such as "nothing is listening at localhost:9092"
+  std::string remedy{};   // may be empty
   bool hopeless = false;  // only a change of the configuration or an operator can end it
+  CommandWords target{};  // see KafkaClientConfig
 
+  // Renders a command for the remedy, with the target.
+  std::string suggest(CommandWords command) const;
   // "gave up after 5s waiting for GOAL: CAUSE"
   std::string failure_text() const;
   // Returns "TEXT; REMEDY", or the text if there is no remedy.

@@ -8,6 +8,7 @@
 
 #include "cmd/dev/cluster/dev_broker.h"
 #include "cmd/dev/cluster/dev_zookeeper.h"
+#include "cmd/dev/suggest_dev.h"
 #include "cmd/server/kafka/session_file.h"
 #include "core/base/backoff.h"
 #include "core/kafka/znode/paths.h"
@@ -30,7 +31,7 @@ std::optional<uint16_t> configured_metrics_port(const config::ServerProperties& 
 
 }  // namespace
 
-Fallible<State> state_after(Action action, const ServerStatus& server) {
+Fallible<State> state_after(Action action, const ServerStatus& server, const std::string& data_dir) {
   using enum State;
   const auto is = [&](State a, State b) { return server.state == a || server.state == b; };
   switch (action) {
@@ -66,7 +67,7 @@ Fallible<State> state_after(Action action, const ServerStatus& server) {
                            : server.state == State::kPaused ? "resume"
                                                             : "heal";
   return failure(server.title() + " is " + state_name(server.state),
-                 fmt::format("`kz dev {} {}` brings it back", verb, server.name()), Errc::kUnavailable);
+                 suggest_dev({verb, server.name()}, data_dir) + " brings it back", Errc::kUnavailable);
 }
 
 struct DevCluster::Member : ServerStatus {
@@ -206,6 +207,7 @@ void DevCluster::end_session_of(const Member& broker) {
 Snapshot DevCluster::snapshot() {
   const std::lock_guard held(mutex_);
   Snapshot out;
+  out.data_dir = options_.data_dir;
   DevZooKeeper* leader = nullptr;  // the ZooKeeper servers precede the brokers
   for (const auto& m : members_) {
     m->image = m->broker ? m->broker->image() : nullptr;
@@ -248,7 +250,7 @@ Fallible<void> DevCluster::pause(Member& member) {
 
 Fallible<void> DevCluster::change(Action action, Member& member) {
   const Snapshot before = snapshot();  // also records the role that a paused server will show
-  KZ_TRY(const State next, state_after(action, member));
+  KZ_TRY(const State next, state_after(action, member, options_.data_dir));
   if (next == member.state && action != Action::kRestart) return {};
   const State previous = member.state;
   const auto set_state = [&](State state) {
@@ -313,8 +315,8 @@ Fallible<void> DevCluster::wait_for_reaction(const ServerStatus& server) {
     return server.is_zookeeper ? now.check_ensemble() : now.check_reacted_to(server.id);
   });
   if (!reacted && reacted.error().code == Errc::kTimeout) {
-    reacted.error().remedy =
-        server.title() + " has changed its state, and `kz dev wait stable --timeout 10m` waits longer";
+    reacted.error().remedy = server.title() + " has changed its state, and " +
+                             suggest_dev({"wait", "stable", "--timeout", "10m"}, options_.data_dir) + " waits longer";
   }
   return reacted;
 }

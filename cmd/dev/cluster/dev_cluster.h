@@ -28,7 +28,7 @@ enum class Action : uint8_t {
 };
 
 // Returns the state that the action leads to. Fails if the action does not apply to the server's present state.
-Fallible<State> state_after(Action action, const ServerStatus& server);
+Fallible<State> state_after(Action action, const ServerStatus& server, const std::string& data_dir);
 
 // Thread-safe. Its functions block. One server changes at a time, but no wait for the cluster delays another caller.
 class DevCluster {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cmd/dev/suggest_dev.h"
 #include "core/kafka/internal_topics.h"
 #include "core/text/host_port.h"
 #include "core/text/join.h"
@@ -134,7 +135,8 @@ Fallible<ServerStatus> Snapshot::find(const std::string& selector) const {
     const std::string role = s.is_zookeeper ? "zookeeper:" + (s.role == "standalone" ? "leader" : s.role) : s.role;
     if (is_role && s.running() && role == selector) return s;
   }
-  if (is_role) return failure("no running server is " + selector, "see `kz dev status`", Errc::kUnavailable);
+  if (is_role)
+    return failure("no running server is " + selector, "see " + suggest_dev({"status"}, data_dir), Errc::kUnavailable);
   if (selector.starts_with("coordinator:") && !selector.ends_with(':'))
     return failure("no group has a coordinator yet", "start a consumer first", Errc::kNotFound);
   return failure("there is no server " + selector,

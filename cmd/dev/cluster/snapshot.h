@@ -33,6 +33,7 @@ struct ServerStatus {
 
 struct Snapshot {
   std::vector<ServerStatus> zookeepers, brokers;
+  std::string data_dir;  // for remedies
 
   std::vector<ServerStatus> servers() const;
   // Fails with kUnavailable unless most ZooKeeper servers are running.

@@ -4,6 +4,7 @@
 #include <boost/json/value_from.hpp>
 #include <set>
 
+#include "cmd/dev/suggest_dev.h"
 #include "core/broker/api/table.h"
 #include "core/kafka/api.h"
 #include "core/text/join.h"
@@ -171,7 +172,7 @@ json::object FaultRule::to_json() const {
   return out;
 }
 
-ui::ApiResult<FaultRule> parse_rule(ui::Input& input) {
+ui::ApiResult<FaultRule> parse_rule(ui::Input& input, const std::string& data_dir) {
   FaultRule rule;
   const std::string name = input.text("api");
   rule.broker = input.maybe_integer("broker", 0, INT32_MAX);
@@ -206,7 +207,7 @@ ui::ApiResult<FaultRule> parse_rule(ui::Input& input) {
   const auto error = std::ranges::find_if(api->errors, [&](const auto& each) { return same_name(each, *rule.error); });
   if (api->zookeeper() && same_name(*rule.error, "SESSION_EXPIRED")) {
     return ui::api_failure(ui::ApiErrc::kInvalidRequest, "a rule cannot expire a session",
-                           "use `kz dev expire-session`, with a session id or --path");
+                           "use " + suggest_dev({"expire-session"}, data_dir) + ", with a session id or --path");
   }
   if (error == api->errors.end()) {
     return invalid(api->name + " cannot carry the error '" + *rule.error + "'", join(api->errors, ", "));

@@ -49,6 +49,6 @@ struct FaultRule {
 };
 
 // An error about a name lists the valid choices.
-ui::ApiResult<FaultRule> parse_rule(ui::Input& input);
+ui::ApiResult<FaultRule> parse_rule(ui::Input& input, const std::string& data_dir);
 
 }  // namespace kz::dev

@@ -20,7 +20,7 @@ using kafka::ErrorCode;
 
 ui::ApiResult<FaultRule> rule_from(std::string_view text) {
   ui::Input input = ui::Input::from_body(text);
-  return parse_rule(input);
+  return parse_rule(input, "/data");
 }
 
 // Gives each list two entries. The strings of the entries are "a" and "b", and their int32 fields are 0 and 1.
