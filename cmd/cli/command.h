@@ -9,6 +9,8 @@
 #include <string_view>
 #include <vector>
 
+#include "core/text/command_words.h"
+
 namespace kz::cmd {
 
 enum class ArgKind : uint8_t {
@@ -189,5 +191,9 @@ bool is_nickname(std::string_view name);
 
 // Prints one `hint:` line to stderr. It follows an error message, which may be Apache's exact text.
 void hint(std::string_view text);
+
+// Renders a command for a hint, in backticks. One that connects to brokers gets the options of this process that select
+// the cluster; see command_target.h.
+std::string suggest(CommandWords command);
 
 }  // namespace kz::cmd

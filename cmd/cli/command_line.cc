@@ -8,7 +8,6 @@
 #include "cmd/cli/cli11.h"
 #include "cmd/cli/config_toml.h"
 #include "cmd/cli/help.h"
-#include "cmd/cli/hint_target.h"
 #include "cmd/cli/joptsimple.h"
 #include "cmd/cli/option_table.h"
 #include "core/text/edit_distance.h"
@@ -211,9 +210,7 @@ int usage_and_die(const Invocation& invocation, std::string_view message, std::s
   return 1;
 }
 
-void hint(std::string_view text) {
-  std::fprintf(stderr, "hint: %s\n", add_target(std::string(text), hint_target().options, false).c_str());
-}
+void hint(std::string_view text) { std::fprintf(stderr, "hint: %s\n", std::string(text).c_str()); }
 
 std::optional<std::string> Parsed::maybe(std::string_view name) const {
   const auto it = values_.find(name);

@@ -3,16 +3,24 @@
 #include <algorithm>
 #include <utility>
 
-#include "cmd/cli/hint_target.h"
 #include "cmd/cli/option_table.h"
 
 namespace kz::cmd {
+
+HintTarget& hint_target() {
+  static HintTarget target;
+  return target;
+}
 
 CommandWords target_words(const Invocation& invocation, const Parsed& options) {
   if (!invocation.context.empty()) return {"--context", invocation.context};
   CommandWords out;
   if (options.has("bootstrap-server")) out = {"-b", options.get("bootstrap-server")};
-  if (options.has("command-config")) out.insert(out.end(), {"--command-config", options.get("command-config")});
+  for (const char* option : {"command-config", "producer.config", "consumer.config", "admin.config"}) {
+    if (!options.has(option)) continue;
+    out.insert(out.end(), {"--command-config", options.get(option)});
+    break;
+  }
   return out;
 }
 
@@ -30,6 +38,11 @@ void append_target(CommandWords& command, const CommandWords& target) {
   }
   if (!known.principal.empty()) std::ranges::replace(command, std::string("User:NAME"), known.principal);
   command.insert(command.end(), {"-b", known.servers, "--command-config", "ADMIN_PROPERTIES"});
+}
+
+std::string suggest(CommandWords command) {
+  append_target(command, hint_target().words);
+  return quoted_command(command);
 }
 
 CompleteCommand for_target(CommandWords target) {

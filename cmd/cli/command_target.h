@@ -5,6 +5,14 @@
 
 namespace kz::cmd {
 
+// What this process knows about its cluster. run_command() and ClientConfig set it before a client starts.
+struct HintTarget {
+  CommandWords words;     // see target_words()
+  std::string servers;    // the bootstrap servers
+  std::string principal;  // such as "User:alice"; empty if only the broker knows it
+};
+HintTarget& hint_target();
+
 // The options that select the cluster of this invocation, such as {"-b", "kafka1:9092"}.
 CommandWords target_words(const Invocation& invocation, const Parsed& options);
 

@@ -1,5 +1,6 @@
 #include "cmd/cli/hint_target.h"
 
+#include "cmd/cli/command_target.h"
 #include "cmd/cli/option_table.h"
 #include "core/text/escape.h"
 
@@ -48,11 +49,6 @@ std::string with_target(const Invocation& invocation, const Parsed& options, std
       target += " --command-config " + shell_quote_for_display(options.get("command-config"));
   }
   return add_target(std::move(advice), target);
-}
-
-HintTarget& hint_target() {
-  static HintTarget target;
-  return target;
 }
 
 }  // namespace kz::cmd

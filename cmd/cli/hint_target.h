@@ -6,14 +6,6 @@
 
 namespace kz::cmd {
 
-// What this process knows about its cluster. run_command() and ClientConfig set it before a client starts.
-struct HintTarget {
-  std::string options;    // such as " -b kafka1:9092"; empty for the default cluster
-  std::string servers;    // the bootstrap servers
-  std::string principal;  // such as "User:alice"; empty if only the broker knows it
-};
-HintTarget& hint_target();
-
 // Appends `options` to each `kz COMMAND ...` in the text that connects to brokers and names no cluster. Without
 // `listings`, commands that only list names stay as they are. A command that grants a permission to User:NAME is for an
 // administrator, so it gets the principal and the servers of hint_target(), and not this user's credentials.

@@ -5,7 +5,7 @@
 
 #include <future>
 #include "cmd/cli/command.h"
-#include "cmd/cli/hint_target.h"
+#include "cmd/cli/command_target.h"
 #include "cmd/environment/config_providers.h"
 #include "cmd/environment/oauth_token.h"
 #include "cmd/environment/system_properties.h"
@@ -274,6 +274,7 @@ client::KafkaClientConfig ClientConfig::client_config(std::vector<HostPort> boot
   c.reconnect_backoff_max_ms = number32("reconnect.backoff.max.ms");
   c.retry_backoff_ms = number32("retry.backoff.ms");
   c.metadata_max_age_ms = number32("metadata.max.age.ms");
+  c.target = hint_target().words;
   c.apache_messages = wait_policy().apache_messages;
   c.warn_unreachable = c.apache_messages || !wait_policy().reports;  // otherwise a hint says more
   c.warn_bootstrap = c.warn_unreachable && kind_ != ClientKind::kAdmin;

@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include "cmd/cli/command.h"
 #include "cmd/kafka_client/grant_hint.h"
 #include "cmd/process/wait_policy.h"
 
@@ -77,16 +78,16 @@ std::string mistake_hint(kafka::ErrorCode error) {
     case kafka::ErrorCode::kInvalidTopicException:
       return "choose another name, of ASCII letters, digits, '-', and either '.' or '_'";
     case kafka::ErrorCode::kNonEmptyGroup:
-      return "stop the group's consumers first; `kz lag GROUP` lists them";
+      return "stop the group's consumers first; " + suggest({"kz", "lag", "GROUP"}) + " lists them";
     default:
       return {};
   }
 }
 
 std::string existing_topic_hint(bool marked_for_deletion) {
-  return marked_for_deletion
-             ? "the name is free when each broker has deleted its replicas; `kz status` shows what a deletion waits for"
-             : "add --if-not-exists to accept that, or choose another name";
+  return marked_for_deletion ? "the name is free when each broker has deleted its replicas; " +
+                                   suggest({"kz", "status"}) + " shows what a deletion waits for"
+                             : "add --if-not-exists to accept that, or choose another name";
 }
 
 std::string release_hint(const admin::AdminError& error) {

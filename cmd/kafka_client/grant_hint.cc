@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <string_view>
-#include "core/text/escape.h"
+#include "cmd/cli/option_table.h"
 #include "core/text/text.h"
 
 namespace kz::cmd {
@@ -52,32 +52,29 @@ constexpr NeededOperations kNeededOperations[] = {
 };
 
 // The options of `kz acls` for each authorization error. They have placeholders until the command is known.
-std::map<ErrorCode, std::string>& grant_options() {
-  static std::map<ErrorCode, std::string> options{
-      {ErrorCode::kTopicAuthorizationFailed, "--operation OPERATION --topic TOPIC"},
-      {ErrorCode::kGroupAuthorizationFailed, "--operation OPERATION --group GROUP"},
-      {ErrorCode::kTransactionalIdAuthorizationFailed, "--operation OPERATION --transactional-id ID"},
-      {ErrorCode::kClusterAuthorizationFailed, "--operation OPERATION --cluster"}};
+std::map<ErrorCode, CommandWords>& grant_options() {
+  static std::map<ErrorCode, CommandWords> options{
+      {ErrorCode::kTopicAuthorizationFailed, {"--operation", "OPERATION", "--topic", "TOPIC"}},
+      {ErrorCode::kGroupAuthorizationFailed, {"--operation", "OPERATION", "--group", "GROUP"}},
+      {ErrorCode::kTransactionalIdAuthorizationFailed, {"--operation", "OPERATION", "--transactional-id", "ID"}},
+      {ErrorCode::kClusterAuthorizationFailed, {"--operation", "OPERATION", "--cluster"}}};
   return options;
 }
 
-std::string operation_options(std::string_view operations) {
-  std::string options = "--operation ";
-  for (const char c : operations) options += c == ' ' ? " --operation " : std::string(1, c);
-  return options;
+CommandWords with_each(CommandWords words, const std::string& option, const std::vector<std::string>& values) {
+  for (const std::string& value : values) words.insert(words.end(), {option, value});
+  return words;
 }
 
-// Returns the options that name the command's resources of one type, or a placeholder if the command line has none.
-std::string resource_options(const std::string& type, const NeededOperations& needed, const Parsed& parsed) {
+// Returns the names of the command's resources of one type, or a placeholder if the command line has none.
+std::vector<std::string> resource_names(const std::string& type, const NeededOperations& needed, const Parsed& parsed) {
   std::vector<std::string> names = parsed.all(type);
   if (names.empty() && parsed.get("entity-type") == type + "s") names = parsed.all("entity-name");
   if (names.empty() && needed.argument == type && !parsed.words().empty()) names = {parsed.words().front()};
-  std::string options;
-  for (const std::string& name : names) {
-    const std::string resource = type == "topic" ? name.substr(0, name.find(':')) : name;  // TOPIC:PARTITIONS
-    options += " --" + type + " " + shell_quote_for_display(resource);
+  for (std::string& name : names) {
+    if (type == "topic") name = name.substr(0, name.find(':'));  // TOPIC:PARTITIONS
   }
-  return names.empty() ? " --" + type + " " + upper(type) : options;
+  return names.empty() ? std::vector{upper(type)} : names;
 }
 
 }  // namespace
@@ -88,21 +85,28 @@ void set_needed_permissions(const Command& command, const Parsed& parsed) {
            (row.action.empty() || parsed.has(row.action) || std::ranges::count(parsed.words(), row.action) > 0);
   });
   const NeededOperations needed = found == std::end(kNeededOperations) ? NeededOperations{} : *found;
-  const auto options = [&](const char* operations, const char* type) {
-    return operation_options(operations) + resource_options(type, needed, parsed);
+  const auto options = [&](const char* operations, const std::string& type) {
+    return with_each(with_each({}, "--operation", words_of(operations, ' ')), "--" + type,
+                     resource_names(type, needed, parsed));
   };
+  CommandWords cluster = with_each({}, "--operation", words_of(needed.cluster, ' '));
+  cluster.emplace_back("--cluster");
   grant_options() = {{ErrorCode::kTopicAuthorizationFailed, options(needed.topic, "topic")},
                      {ErrorCode::kGroupAuthorizationFailed, options(needed.group, "group")},
                      {ErrorCode::kTransactionalIdAuthorizationFailed, options("Describe", "transactional-id")},
-                     {ErrorCode::kClusterAuthorizationFailed, operation_options(needed.cluster) + " --cluster"}};
+                     {ErrorCode::kClusterAuthorizationFailed, cluster}};
 }
 
-std::string acl_hint(ErrorCode error, const std::string& acl_options) {
+std::string acl_hint(ErrorCode error, const CommandWords& acl_options) {
   const auto recorded = grant_options().find(error);
   if (recorded == grant_options().end()) return {};
-  return "this user lacks the permission; an administrator can grant it with `kz acls --add --allow-principal "
-         "User:NAME " +
-         (acl_options.empty() ? recorded->second : acl_options) + "`";
+  CommandWords command = acl_options.empty() ? recorded->second : acl_options;
+  command.insert(command.begin(), {"kz", "acls", "--add", "--allow-principal", "User:NAME"});
+  return "this user lacks the permission; an administrator can grant it with " + suggest(std::move(command));
+}
+
+CommandWords with_each_topic(CommandWords acl_options, const std::vector<std::string>& topics) {
+  return with_each(std::move(acl_options), "--topic", topics);
 }
 
 }  // namespace kz::cmd

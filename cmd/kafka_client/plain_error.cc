@@ -4,7 +4,6 @@
 #include <cctype>
 #include <cstdio>
 #include <utility>
-#include "cmd/cli/hint_target.h"
 
 namespace kz::cmd {
 namespace {
@@ -52,8 +51,7 @@ std::string plain_error(const ToolError& e) {
 }
 
 int report_plain_error(const Invocation& invocation, const ToolError& e) {
-  std::fprintf(stderr, "kz %s: %s\n", invocation.command->name,
-               add_target(plain_error(e), hint_target().options, false).c_str());
+  std::fprintf(stderr, "kz %s: %s\n", invocation.command->name, plain_error(e).c_str());
   if (e.code != ToolErrc::kUnreadableFile && !e.hint.empty()) hint(e.hint);
   return 1;
 }

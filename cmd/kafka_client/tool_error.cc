@@ -49,6 +49,8 @@ ToolError::ToolError(ToolErrc error_code, std::string text, std::string hint_tex
 ToolError::ToolError(const admin::AdminError& e) : ToolError(java_class_name(e), e.message, error_hint(e)) {
   code = tool_code(e);
   admin_error = std::make_shared<const admin::AdminError>(e);
+  if (e.kafka_error == kafka::ErrorCode::kUnknownTopicOrPartition && !e.details().stall) missing = Missing::kTopic;
+  if (e.kafka_error == kafka::ErrorCode::kGroupIdNotFound) missing = Missing::kGroup;
   if (e.cause) *this = caused_by(*this, *e.cause);
 }
 
@@ -82,9 +84,18 @@ ToolError message_only_error(std::string message, std::string hint_text) {
   return error;
 }
 
+ToolError about_missing(Missing kind, ToolError error) {
+  error.missing = kind;
+  error.hint = kind == Missing::kGroup ? kListGroupsHint : kListTopicsHint;
+  return error;
+}
+
 ToolError caused_by(ToolError error, const ToolError& cause) {
   error.trace += std::string(kCausedBy) + cause.to_string() + "\n" + cause.trace;
-  if (error.hint.empty()) error.hint = cause.hint;
+  if (error.hint.empty()) {
+    error.hint = cause.hint;
+    error.missing = cause.missing;
+  }
   if (!error.admin_error) error.admin_error = cause.admin_error;
   return error;
 }

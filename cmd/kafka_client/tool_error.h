@@ -21,6 +21,9 @@ enum class ToolErrc : uint8_t {
   kTerse,                 // Apache's tool prints only the message, without a stack trace
 };
 
+// The kind of name that does not exist, and for which a tool can suggest a similar one.
+enum class Missing : uint8_t { kNothing, kTopic, kGroup };
+
 // A fatal error in the form of the exception that Apache's tool would throw.
 // Not a Failure, because the tools print Java's class names and traces, and branch on the admin error.
 struct ToolError {
@@ -28,6 +31,7 @@ struct ToolError {
   std::string exception;             // fully qualified class name, or empty if Apache's tool prints none
   std::string message;
   std::string hint;
+  Missing missing = Missing::kNothing;
   std::string trace;  // the stack trace without its frames: lines such as "Caused by: ...\n"
   // The failed admin operation that led to this error, or null. caused_by() and execution_exception() preserve it.
   std::shared_ptr<const admin::AdminError> admin_error;
@@ -59,6 +63,8 @@ ToolError admin_command_failed(std::string message, std::string hint_text = {});
 ToolError unreadable_file(const std::string& path, const Error& cause, const char* exception = "java.io.IOException");
 // An error that Apache's tool prints without a class name or stack trace. Its code is kTerse.
 ToolError message_only_error(std::string message, std::string hint_text = {});
+// Marks the error as one about such a name, and sets the hint that lists the existing names.
+ToolError about_missing(Missing kind, ToolError error);
 // Appends a "Caused by:" line to `error`, which inherits the cause's hint if it has none.
 ToolError caused_by(ToolError error, const ToolError& cause);
 // Like caused_by(), for a cause that is already text: "CLASS: MESSAGE". An empty cause adds nothing.

@@ -10,9 +10,9 @@
 
 #include "cmd/cli/argument_advice.h"
 #include "cmd/cli/command_line.h"
+#include "cmd/cli/command_target.h"
 #include "cmd/cli/config_toml.h"
 #include "cmd/cli/help.h"
-#include "cmd/cli/hint_target.h"
 #include "cmd/cli/option_table.h"
 #include "cmd/cli/own_syntax.h"
 #include "cmd/cli/target_check.h"
@@ -25,7 +25,6 @@
 #include "cmd/process/wait_policy.h"
 #include "cmd/tool/tool.h"
 #include "core/base/failure.h"
-#include "core/text/escape.h"
 #include "core/text/join.h"
 
 namespace kz::cmd {
@@ -108,18 +107,6 @@ ParseOutcome parse_invocation(const Invocation& invocation, Configured& configur
     outcome.uses_context = false;
   }
   return outcome;
-}
-
-std::string explicit_target(const Translation& translation, const ParseOutcome& outcome) {
-  if (translation.context) return " --context " + shell_quote_for_display(*translation.context);
-  const auto servers = outcome.parsed.maybe("bootstrap-server");
-  if (outcome.uses_context || !servers) return {};
-  std::string target = " -b " + shell_quote_for_display(*servers);
-  for (const char* option : {"command-config", "producer.config", "consumer.config", "admin.config"}) {
-    const auto file = outcome.parsed.maybe(option);
-    if (file) return target + " --command-config " + shell_quote_for_display(*file);
-  }
-  return target;
 }
 
 // --watch must not repeat a change.
@@ -213,7 +200,7 @@ int run_command(const Invocation& typed) {
   set_client_defaults(client_defaults);
   if (outcome.uses_context && context_has_address) invocation.context = current_context();
   if (connects(command)) {
-    hint_target() = {explicit_target(*translation, outcome), outcome.parsed.get("bootstrap-server"), ""};
+    hint_target() = {target_words(invocation, outcome.parsed), outcome.parsed.get("bootstrap-server"), ""};
     set_needed_permissions(command, outcome.parsed);
     wait_policy() = {
         .reports = true, .apache_messages = !own_name, .fails_fast = own_name, .timeout = translation->timeout};

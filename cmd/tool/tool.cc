@@ -89,7 +89,7 @@ int run_steps(const Invocation& invocation, const Parsed& options, const std::st
     return status;
   }
   ToolError& error = result.error();
-  error.hint = tool.with_suggestion(std::move(error.hint));
+  error.hint = tool.with_suggestion(error.missing, std::move(error.hint));
   if (!peer.empty() && error.is_caused_by(admin::AdminErrc::kTimeout) && invocation.by_own_name()) {
     error = message_only_error(peer);
   } else if (error.hint.empty()) {
@@ -118,9 +118,9 @@ int run_caught_tool(const Invocation& invocation, const Parsed& options, const s
   return run_steps(invocation, options, servers, steps, print_error, print_error);
 }
 
-std::string Tool::with_suggestion(std::string hint_text) {
-  const bool groups = hint_text.ends_with(kListGroupsHint);
-  if (hint_text.starts_with("did you mean") || (!groups && !hint_text.ends_with(kListTopicsHint))) return hint_text;
+std::string Tool::with_suggestion(Missing kind, std::string hint_text) {
+  if (kind == Missing::kNothing) return hint_text;
+  const bool groups = kind == Missing::kGroup;
   std::vector<std::string> existing, typed = options.words();
   if (groups) {
     for (const auto& [id, coordinator] : session.run(admin::all_consumer_groups).value_or(admin::GroupSet()))

@@ -21,9 +21,9 @@ class Tool : public CommandContext {
  public:
   Tool(CommandContext context, AdminSession& connected) : CommandContext(std::move(context)), session(connected) {}
 
-  // Prepends "did you mean NAME?" to a hint that ends with kListTopicsHint or kListGroupsHint, if a name on the command
-  // line is close to an existing one. Queries the brokers.
-  std::string with_suggestion(std::string hint_text);
+  // Prepends "did you mean NAME?" to the hint, if a name of that kind on the command line is close to an existing one.
+  // Queries the brokers.
+  std::string with_suggestion(Missing kind, std::string hint_text);
 
   // Prints the hint unless it is empty or has been printed.
   void hint_once(const std::string& text);

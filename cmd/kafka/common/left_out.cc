@@ -10,7 +10,8 @@ void LeftOut::report(Tool& tool, const TopicPartition& tp, const admin::AdminErr
   if (!partitions_.insert(tp).second || partitions_.size() > kNamedMax + 1) return;
   tool.out.flush();
   if (partitions_.size() > kNamedMax)
-    return hint("more partitions were left out; `kz topics describe --unavailable-partitions` lists them");
+    return hint("more partitions were left out; " + suggest({"kz", "topics", "describe", "--unavailable-partitions"}) +
+                " lists them");
   fmt::print(stderr, "kz {}: left out {}: {}\n", tool.invocation.command->name, tp.text(), error.message);
   if (const std::string advice = error_hint(error); !advice.empty() && hints_.insert(advice).second) hint(advice);
 }

@@ -194,7 +194,7 @@ std::expected<admin::GroupSet, ToolError> selected_groups(Tool& tool) {
 
 void print_group_list_hint(Tool& tool) {
   tool.out.flush();
-  hint(tool.with_suggestion(kListGroupsHint));
+  hint(tool.with_suggestion(Missing::kGroup, kListGroupsHint));
 }
 
 ToolError group_listing_error(const admin::AdminError& error) {

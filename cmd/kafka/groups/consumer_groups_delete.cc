@@ -7,7 +7,6 @@
 #include "cmd/kafka/groups/consumer_groups.h"
 #include "cmd/kafka_client/grant_hint.h"
 #include "cmd/tool/java_text.h"
-#include "core/text/escape.h"
 #include "core/text/join.h"
 
 namespace kz::cmd {
@@ -76,7 +75,7 @@ Done check_deletable(Tool& tool, const admin::GroupSet& groups) {
     if (result) continue;
     ToolError error = result.error();
     if (error.is_caused_by(ErrorCode::kNonEmptyGroup)) {
-      error.hint = "stop its consumers first; `kz lag " + shell_quote_for_display(group) + "` lists them";
+      error.hint = "stop its consumers first; " + suggest({"kz", "lag", group}) + " lists them";
     }
     return std::unexpected(std::move(error));
   }
@@ -119,7 +118,7 @@ std::expected<int, ToolError> delete_groups(Tool& tool) {
                     (plain ? result.error().message : execution_exception(result.error()).to_string()));
       if (result.error().kafka_error != ErrorCode::kNonEmptyGroup) continue;
       tool.out.flush();
-      hint("stop its consumers first; `kz lag " + shell_quote_for_display(group) + "` lists them");
+      hint("stop its consumers first; " + suggest({"kz", "lag", group}) + " lists them");
     }
     if (!deleted.empty()) {
       tool.out.line("\nThese consumer groups were deleted successfully: " + quoted(deleted));

@@ -85,8 +85,8 @@ Tone lag_tone(const boost::json::value& lag) {
 }
 
 ToolError no_such_group(const std::string& group) {
-  return {"org.apache.kafka.common.errors.GroupIdNotFoundException", "Consumer group '" + group + "' does not exist.",
-          kListGroupsHint};
+  return about_missing(Missing::kGroup, {"org.apache.kafka.common.errors.GroupIdNotFoundException",
+                                         "Consumer group '" + group + "' does not exist."});
 }
 
 std::expected<int, ToolError> describe_offsets(Tool& tool, admin::GroupSet groups) {

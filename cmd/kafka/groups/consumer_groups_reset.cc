@@ -130,7 +130,7 @@ void print_reset_notices(Tool& tool, const std::string& group, const admin::Grou
     notice("Error: No reset plan for group " + group + " found");
   } else if (reset.skip == Skip::kNoSuchGroup) {
     hint("group '" + group + "' does not exist, so --all-topics selects no topics; " +
-         tool.with_suggestion(kListGroupsHint));
+         tool.with_suggestion(Missing::kGroup, kListGroupsHint));
   }
   for (const TopicPartition& tp : reset.without_record) {
     notice(fmt::format("Warn: Partition {} from topic {} is empty. Falling back to latest known offset.", tp.partition,
@@ -148,7 +148,7 @@ void print_reset_notices(Tool& tool, const std::string& group, const admin::Grou
 // a typo into a reset that seems to have worked.
 Done check_new_group(Tool& tool, const std::string& group) {
   if (!tool.invocation.by_own_name()) return {};
-  const std::string advice = tool.with_suggestion(kListGroupsHint);
+  const std::string advice = tool.with_suggestion(Missing::kGroup, kListGroupsHint);
   const std::string missing = "group '" + group + "' does not exist";
   if (!tool.invocation.verb.empty()) return std::unexpected(message_only_error(missing, advice));
   const bool misspelled = advice != kListGroupsHint && tool.options.has("execute") && !tool.options.has("yes");

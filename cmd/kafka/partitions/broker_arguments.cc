@@ -8,7 +8,8 @@ namespace kz::cmd {
 
 std::expected<std::set<BrokerId>, UsageError> broker_arguments(const Parsed& parsed) {
   const auto invalid = [](const std::string& message) {
-    return std::unexpected(UsageError{.message = message, .hint = "`kz status` lists the brokers and their ids"});
+    return std::unexpected(
+        UsageError{.message = message, .hint = suggest({"kz", "status"}) + " lists the brokers and their ids"});
   };
   if (parsed.words().empty()) return invalid("missing the id of a broker");
   std::set<BrokerId> ids;

@@ -63,7 +63,8 @@ void print_stop_safety(Tool& tool, const admin::StopSafety& safety, bool can_sto
   print_partitions_at_risk(tool, safety.outages);
   tool.out.flush();
   if (!safety.outages.empty() && !tool.options.has("accept-outage")) {
-    hint("add replicas with `kz rebalance --topic TOPIC --replication-factor N`, or use --accept-outage");
+    hint("add replicas with " + suggest({"kz", "rebalance", "--topic", "TOPIC", "--replication-factor", "N"}) +
+         ", or use --accept-outage");
   } else if (!can_stop && !tool.options.has("wait")) {
     hint("--wait waits until the broker can stop");
   }
@@ -79,7 +80,7 @@ std::expected<int, ToolError> check_can_stop(Tool& tool, BrokerId broker) {
     KZ_TRY(const auto safety, tool.session.run(admin::check_stop_safety, {.broker = broker}));
     if (!safety.registered && safety.replica_count == 0) {
       return std::unexpected(illegal_argument(fmt::format("broker {} is not registered and has no replicas", broker),
-                                              "`kz status` lists the brokers and their ids"));
+                                              suggest({"kz", "status"}) + " lists the brokers and their ids"));
     }
     const bool waiting_helps = !safety.blocking.empty() && (accept_outage || safety.outages.empty());
     if (!waiting_helps || !tool.options.has("wait") || std::chrono::steady_clock::now() >= deadline) {

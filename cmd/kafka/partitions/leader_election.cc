@@ -110,7 +110,8 @@ std::string election_hint(ErrorCode code) {
       return "the preferred leader is the first replica of a partition and must be online and in sync; check with `kz "
              "topics --describe`";
     case ErrorCode::kEligibleLeadersNotAvailable:
-      return "the controller found no replica that it can elect now; `kz status` shows the state of each";
+      return "the controller found no replica that it can elect now; " + suggest({"kz", "status"}) +
+             " shows the state of each";
     default:
       return {};
   }

@@ -87,7 +87,8 @@ ToolError plan_error_with_hint(const admin::AdminError& cause) {
   if (cause.kafka_error == kafka::ErrorCode::kReassignmentInProgress) {
     error.hint = "wait until `kz reassign-partitions --list` shows none, or cancel it with --cancel there";
   } else if (cause.kafka_error == kafka::ErrorCode::kInvalidReplicationFactor) {
-    error.hint = "add a broker, or choose a lower factor with `kz rebalance --topic TOPIC --replication-factor N`";
+    error.hint = "add a broker, or choose a lower factor with " +
+                 suggest({"kz", "rebalance", "--topic", "TOPIC", "--replication-factor", "N"});
   } else if (cause.kafka_error == kafka::ErrorCode::kInvalidReplicaAssignment) {
     error.hint = "--disable-rack-aware ignores racks";
   } else if (cause.kafka_error == kafka::ErrorCode::kKafkaStorageError) {
@@ -99,7 +100,8 @@ ToolError plan_error_with_hint(const admin::AdminError& cause) {
 ToolError run_error_with_hint(const admin::AdminError& cause) {
   ToolError error = cause;
   if (cause.code == admin::AdminErrc::kTimeout) {
-    error.hint = "check the brokers with `kz status`, or raise --throttle; then run the command again";
+    error.hint =
+        "check the brokers with " + suggest({"kz", "status"}) + ", or raise --throttle; then run the command again";
   } else if (cause.kafka_error == kafka::ErrorCode::kReplicaNotAvailable) {
     error.hint = "run the command again when all of its partitions have a leader";
   }

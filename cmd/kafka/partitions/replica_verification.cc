@@ -96,7 +96,8 @@ class ReplicaVerificationTool {
   bool classic() const { return tool_.format == Format::kClassic; }
 
   std::expected<int, ToolError> report_no_topics() const {
-    if (!classic()) return std::unexpected(illegal_argument("no topic matches --topics-include", kListTopicsHint));
+    if (!classic())
+      return std::unexpected(about_missing(Missing::kTopic, illegal_argument("no topic matches --topics-include")));
     log::Logger("org.apache.kafka.tools.ReplicaVerificationTool")
         .error(
             "No topics found. [topics-include] if specified, is either filtering out all topics or there is no topic.");

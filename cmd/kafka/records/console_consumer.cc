@@ -22,7 +22,6 @@
 #include "core/base/failure.h"
 #include "core/client/consumer/consumer.h"
 #include "core/kafka/internal_topics.h"
-#include "core/text/escape.h"
 
 namespace kz::cmd {
 namespace {
@@ -100,8 +99,8 @@ class SilenceHint {
     });
     if (!exists) return plan_.include ? "no topic matches " + *plan_.include + " yet" : "";
     if (!group_ || !source_.consumer().stable()) return {};
-    return "group " + *group_ + " has assigned no partition to this consumer; `kz consumer-groups --describe --group " +
-           shell_quote_for_display(*group_) + "` shows which members have them";
+    return "group " + *group_ + " has assigned no partition to this consumer; " +
+           suggest({"kz", "consumer-groups", "--describe", "--group", *group_}) + " shows which members have them";
   }
 
   // Runs on the reactor. Returns nothing unless the consumer is at the end of all its partitions.
@@ -152,7 +151,7 @@ class Printer {
   // `acl_options` are the `kz acls` options that grant this consumer access, for use in a hint. `failure_status` is the
   // exit status after a fatal consumer error or a failed write.
   Printer(RecordSource& source, MessageFormatter& formatter, const ConsumePlan& plan, bool check_crcs,
-          std::string acl_options, int failure_status)
+          CommandWords acl_options, int failure_status)
       : source_(source),
         formatter_(formatter),
         plan_(plan),
@@ -258,7 +257,7 @@ class Printer {
   RecordSource& source_;
   MessageFormatter& formatter_;
   const ConsumePlan& plan_;
-  std::string acl_options_;
+  CommandWords acl_options_;
   int failure_status_;
   client::RecordReader reader_;
   Output out_;
@@ -386,8 +385,7 @@ int run_consumer(const Invocation& invocation, const Parsed& parsed) {
                       });
   // A generated group id changes with each run, so the ACL hint uses a wildcard for it.
   Printer printer(source, **formatter, plan, config->boolean("check.crcs"),
-                  "--consumer --topic " + plan.topic.value_or("TOPIC") + " --group " +
-                      shell_quote_for_display(group->value_or("*")),
+                  {"--consumer", "--topic", plan.topic.value_or("TOPIC"), "--group", group->value_or("*")},
                   strict_exit(invocation) ? 1 : 0);
   SilenceHint silence(source, *kafka_client, connector_options(*config), plan, *group);
   int status = printer.run(silence);

@@ -169,7 +169,7 @@ class ProducerFeed {
     last_error_ = d.exception + ": " + d.message;
     last_hint_ = d.error == kafka::ErrorCode::kInvalidTopicException
                      ? mistake_hint(d.error)
-                     : acl_hint(d.error, "--producer --topic " + topic_);
+                     : acl_hint(d.error, {"--producer", "--topic", topic_});
     if (error_log_suppressed_) return;
     static const log::Logger logger("org.apache.kafka.clients.producer.internals.ErrorLoggingCallback");
     const auto bytes = [](int32_t n) { return n < 0 ? std::string("null") : std::to_string(n) + " bytes"; };

@@ -418,8 +418,8 @@ int run_consume(const Invocation& invocation, const Parsed& parsed) {
                     ? consume_in_group(tool, plan->topics, plan->scan, plan->limit, decoder, printer, left_out)
                     : scan_and_print(tool, *plan, decoder, printer, left_out);
     if (!done && done.error().is_caused_by(admin::AdminErrc::kAuthorization)) {
-      done.error().hint = acl_hint(done.error().admin_error->kafka_error,
-                                   "--operation Read --topic " + join(plan->topics, " --topic "));
+      done.error().hint =
+          acl_hint(done.error().admin_error->kafka_error, with_each_topic({"--operation", "Read"}, plan->topics));
     }
     KZ_RETURN_IF_ERROR(done);
     printer.finish();

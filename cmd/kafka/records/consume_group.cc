@@ -10,7 +10,6 @@
 #include "cmd/kafka_client/grant_hint.h"
 #include "cmd/process/end_signal.h"
 #include "core/admin/browse/partition_fetcher.h"
-#include "core/text/escape.h"
 #include "core/text/join.h"
 
 namespace kz::cmd {
@@ -131,8 +130,7 @@ Done consume_in_group(Tool& tool, const std::vector<std::string>& topics, const 
         result = print_chunk(chunk);
         break;
       case RecordSource::PollStatus::kFailure: {
-        const std::string acl = "--consumer --topic " + join(topics, " --topic ") + " --group " +
-                                shell_quote_for_display(tool.options.get("group"));
+        const CommandWords acl = with_each_topic({"--consumer", "--group", tool.options.get("group")}, topics);
         result = std::unexpected(ToolError(failure.exception, failure.message, acl_hint(failure.error, acl)));
         break;
       }

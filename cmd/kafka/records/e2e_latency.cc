@@ -177,9 +177,9 @@ std::expected<std::vector<std::string>, ToolError> poll_values(RecordSource& sou
     if (got == RecordSource::PollStatus::kFailure)
       return std::unexpected(ToolError(failure.exception, failure.message, acl_hint(failure.error)));
     if (got != RecordSource::PollStatus::kChunk) {
-      return std::unexpected(
-          latency_failure(fmt::format("poll() timed out before finding a result (timeout:[{}])", kLatencyPollMs),
-                          "consumers see a record only when all in-sync replicas have it; check `kz status`"));
+      return std::unexpected(latency_failure(
+          fmt::format("poll() timed out before finding a result (timeout:[{}])", kLatencyPollMs),
+          "consumers see a record only when all in-sync replicas have it; check " + suggest({"kz", "status"})));
     }
     const auto intact = reader.read(chunk, [&](const client::ConsumedRecord& record) {
       values.emplace_back(as_text(record.value));

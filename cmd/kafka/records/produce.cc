@@ -244,12 +244,13 @@ class RecordSink {
   }
   std::string rejection_advice(const client::Delivery& delivery) const {
     if (delivery.error == kafka::ErrorCode::kMessageTooLarge) {
-      return "add --compression zstd, or raise the limit with `kz configs set " + topic_ + " max.message.bytes=SIZE`";
+      return "add --compression zstd, or raise the limit with " +
+             suggest({"kz", "configs", "set", topic_, "max.message.bytes=SIZE"});
     }
     if (delivery.error == kafka::ErrorCode::kInvalidRecord && delivery.message.contains("without key")) {
       return "a compacted topic needs keys; add --key KEY, or --key-separator TEXT";
     }
-    return acl_hint(delivery.error, "--producer --topic " + topic_);
+    return acl_hint(delivery.error, {"--producer", "--topic", topic_});
   }
   template <class Condition>
   void wait_until(Condition condition) {
@@ -360,9 +361,9 @@ class InputFeeder {
     if (!record) {
       error_ = message_only_error(location(line_) + record.error().text());
     } else if (record->partition && static_cast<size_t>(*record->partition) >= partition_count_) {
-      error_ = message_only_error(
-          fmt::format("{}the topic has no partition {}", location(line_), *record->partition),
-          "add partitions with `kz topics --alter`, or use --repartition to choose the partitions by key");
+      error_ = message_only_error(fmt::format("{}the topic has no partition {}", location(line_), *record->partition),
+                                  "add partitions with " + suggest({"kz", "topics", "--alter"}) +
+                                      ", or use --repartition to choose the partitions by key");
     } else {
       batch_.push_back({line_, std::move(*record)});
     }
@@ -443,7 +444,7 @@ Done produce_input(Tool& tool, InputRules rules) {
   if (!metadata) {
     ToolError error = metadata.error();
     if (error.is_caused_by(admin::AdminErrc::kNotFound) && !metadata.error().details().partition) {
-      error.hint = "create it with `kz topics create " + topic + "`; " + kListTopicsHint;
+      error.hint = "create it with " + suggest({"kz", "topics", "create", topic}) + "; " + kListTopicsHint;
     }
     return std::unexpected(std::move(error));
   }

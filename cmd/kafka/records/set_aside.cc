@@ -254,7 +254,7 @@ std::expected<Offset, ToolError> await_replication(Tool& tool, const TopicPartit
   return std::unexpected(message_only_error(
       fmt::format("the records of {} before offset {} are not replicated yet, so they cannot be compared", tp.text(),
                   end),
-      "see `kz status`, and run this command again when the partition is in sync"));
+      "see " + suggest({"kz", "status"}) + ", and run this command again when the partition is in sync"));
 }
 
 // Passes the records of the partition to `missing`, except aborted ones.

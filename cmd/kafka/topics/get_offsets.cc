@@ -118,8 +118,8 @@ std::expected<int, ToolError> get_offsets(Tool& tool) {
   KZ_TRY(auto topics, or_execution_exception(tool.session.run(admin::list_topics)));
   auto wanted = admin::select_partitions(topics, query.filter, tool.options.has("exclude-internal-topics"));
   if (wanted.empty()) {
-    return std::unexpected(
-        illegal_argument("Could not match any topic-partitions with the specified filters", kListTopicsHint));
+    return std::unexpected(about_missing(
+        Missing::kTopic, illegal_argument("Could not match any topic-partitions with the specified filters")));
   }
   static constexpr Column kColumns[] = {{"topic"}, {"partition"}, {"offset"}};
   Rows rows(tool.format, kColumns);

@@ -14,7 +14,6 @@
 #include "cmd/tool/tool.h"
 #include "core/admin/propagation.h"
 #include "core/client/zk/zk_client.h"
-#include "core/text/escape.h"
 #include "core/text/join.h"
 #include "core/text/text.h"
 
@@ -64,8 +63,9 @@ std::expected<admin::Topics, ToolError> topic_with_id(Tool& tool, const TopicOpt
   KZ_TRY(auto topics, tool.session.run(admin::list_topics));
   std::erase_if(topics, [&](const auto& topic) { return topic.second.id != *options.topic_id; });
   if (!topics.empty() || options.if_exists) return topics;
-  return std::unexpected(illegal_argument("TopicId '" + options.topic_id->to_string() + "' does not exist as expected",
-                                          "`kz topics --list -o wide` lists the existing topic ids"));
+  return std::unexpected(
+      illegal_argument("TopicId '" + options.topic_id->to_string() + "' does not exist as expected",
+                       suggest({"kz", "topics", "--list", "-o", "wide"}) + " lists the existing topic ids"));
 }
 
 Done run_topic_create(Tool& tool, const TopicOptions& options) {
@@ -200,11 +200,12 @@ int run_topics(const Invocation& invocation, const Parsed& parsed) {
     if (parsed.has("alter") && parsed.has("replication-factor")) {
       return usage_and_die(
           invocation, invocation.by_own_name() ? "--alter cannot change the replication factor" : valid.error().text(),
-          "use `kz rebalance --topic " + shell_quote_for_display(parsed.get("topic")) + " --replication-factor " +
-              parsed.get("replication-factor") + "`");
+          "use " + suggest({"kz", "rebalance", "--topic", parsed.get("topic"), "--replication-factor",
+                            parsed.get("replication-factor")}));
     }
-    return usage_and_die(invocation, valid.error().text(),
-                         configs ? "`kz configs set TOPIC KEY=VALUE` changes a topic's configuration" : "");
+    return usage_and_die(
+        invocation, valid.error().text(),
+        configs ? suggest({"kz", "configs", "set", "TOPIC", "KEY=VALUE"}) + " changes a topic's configuration" : "");
   }
   Parsed options = parsed;
   if (parsed.has("force")) options.values_["yes"];

@@ -77,7 +77,7 @@ void warn_of_name_collisions(Output& out, const std::string& name) {
 }
 
 ToolError no_such_topic(const std::string& pattern) {
-  return illegal_argument("Topic '" + pattern + "' does not exist as expected", kListTopicsHint);
+  return about_missing(Missing::kTopic, illegal_argument("Topic '" + pattern + "' does not exist as expected"));
 }
 
 std::string delete_action_text(const std::vector<std::string>& topics) {
