@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "cmd/checks/finding.h"
 #include "core/base/errc.h"
+#include "core/findings/finding.h"
 #include "core/text/host_port.h"
 
 namespace kz::cmd {
@@ -33,10 +33,8 @@ struct AddressFacts {
 std::vector<AddressFacts> probe_addresses(const std::vector<HostPort>& addresses, bool identify = true);
 
 // Explains a failed connection. `expected` names the server that should be listening, such as "ZooKeeper". Performs no
-// I/O.
+// I/O. The arguments are those of the phrases @connect_error and @connect_remedy.
 Finding unreachable_finding(const AddressFacts& facts, const std::string& expected);
-// The finding for a ZooKeeper server without a quorum. Performs no I/O.
-Finding no_quorum_finding(const std::string& where);
 // An address from the command line or a client's configuration. If the user gave no port, the default ports are probed,
 // and a refused connection is not reported if another port is open.
 struct ProbedAddress {

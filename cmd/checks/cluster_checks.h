@@ -26,8 +26,7 @@ std::vector<std::string> checked_settings();
 
 // Returns a warning that a replication factor exceeds the number of live brokers. `down` lists the brokers that host
 // replicas but are not registered. Performs no I/O.
-Finding replication_factor_finding(const std::string& key, long factor, size_t live, const std::set<BrokerId>& down,
-                                   const std::string& effect);
+Finding replication_factor_finding(const std::string& key, long factor, size_t live, const std::set<BrokerId>& down);
 
 // Appends a note if the number of servers is even. Performs no I/O.
 void check_ensemble_size(size_t servers, const std::string& where, Findings& out);

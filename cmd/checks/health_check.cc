@@ -66,7 +66,8 @@ std::expected<admin::ClusterDescription, ToolError> connect_for_health_check(Adm
   session.set_timeout(admin::kHealthTimeoutMs);
   if (cluster) return std::move(*cluster);
   ToolError error = cluster.error();
-  if (error.is_caused_by(kafka::ErrorCode::kBrokerNotAvailable)) error.hint = admin::kNoMetadataAdvice;
+  if (error.is_caused_by(kafka::ErrorCode::kBrokerNotAvailable))
+    error.hint = Finding::problem("no_metadata", "").remedy();
   return std::unexpected(std::move(error));
 }
 

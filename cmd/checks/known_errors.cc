@@ -45,8 +45,8 @@ Findings protocol_error_in(std::string_view text) {
   std::string_view message = kafka::error_message(found);
   if (message.ends_with('.')) message.remove_suffix(1);
   const bool retriable = kafka::error_retriable(found);
-  return {{retriable ? Level::kWarning : Level::kProblem, "", std::string(message),
-           retriable ? "clients retry automatically; if the error persists, check the cluster with `kz status`" : ""}};
+  return {Finding::of(retriable ? Level::kWarning : Level::kProblem, "protocol_error", "",
+                      {{"error", kafka::error_name(found)}, {"message", message}, {"retriable", retriable}})};
 }
 
 }  // namespace
@@ -66,8 +66,7 @@ Findings known_errors_in(std::string_view text, const std::string& name) {
     const std::string_view line = text.substr(0, end);
     ++number;
     if (const KnownError* error = known_error_of(line); error != nullptr) {
-      auto before =
-          std::find_if(seen.begin(), seen.end(), [&](const Seen& s) { return s.error->cause == error->cause; });
+      auto before = std::find_if(seen.begin(), seen.end(), [&](const Seen& s) { return s.error->code == error->code; });
       if (before == seen.end()) before = seen.insert(before, {error, number, 0, 0});
       ++before->count;
       before->last = number;
@@ -83,9 +82,8 @@ Findings known_errors_in(std::string_view text, const std::string& name) {
       append_separated(where, " and ", std::to_string(s.count - 1) + (s.count == 2 ? " more line" : " more lines"));
     }
     const bool past = s.last < started && !s.error->survives_restart;
-    out.push_back({past ? Level::kNote : s.error->level, std::move(where),
-                   s.error->cause + std::string(past ? "; the broker has since started successfully" : ""),
-                   s.error->remedy});
+    if (past) append_separated(where, "; ", "the broker has since started successfully");
+    out.push_back(Finding::of(past ? Level::kNote : s.error->level, std::string(s.error->code), std::move(where)));
   }
   return out;
 }
@@ -94,8 +92,7 @@ Findings explain_message(std::string_view text) {
   Findings out = known_errors_in(text, "");
   if (out.empty()) out = protocol_error_in(text);
   if (out.empty()) {
-    out.push_back({Level::kNote, "", "kz doctor does not recognize this message",
-                   "run `kz doctor` to check the cluster, or `kz doctor FILE` to check a configuration or log"});
+    out.push_back(Finding::note("message_unknown", ""));
   }
   return out;
 }

@@ -3,7 +3,7 @@
 #include <string>
 #include <string_view>
 
-#include "cmd/checks/finding.h"
+#include "core/findings/finding.h"
 
 namespace kz::cmd {
 

@@ -86,10 +86,7 @@ std::optional<Finding> loopback_name_finding(const std::string& host, const std:
   const std::vector<std::string> ips =
       host.empty() || is_loopback(host) ? std::vector<std::string>() : ip_addresses(host);
   if (ips.empty() || !is_loopback(ips.front())) return std::nullopt;
-  return Finding{
-      Level::kProblem, where,
-      host + " resolves to " + ips.front() + " on this machine, so the server listens where no other host can reach it",
-      "give " + host + " the machine's real address in /etc/hosts, and restart the server"};
+  return Finding::problem("name_is_loopback", where, {{"host", host}, {"ip", ips.front()}});
 }
 
 std::optional<Finding> loopback_member_finding(const zk::ZooConfig& config, ServerId id, const std::string& where) {

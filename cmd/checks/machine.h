@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "cmd/checks/finding.h"
+#include "core/findings/finding.h"
 #include "core/zk/config/config.h"
 
 namespace kz::cmd {
@@ -35,14 +35,7 @@ struct DirectoryFacts {
 };
 DirectoryFacts inspect_directory(const std::string& path);
 
-// The server-specific parts of the findings about a directory.
-struct DirectoryAdvice {
-  const char* key;              // the configuration key that names the directory
-  std::string free_space_hint;  // how to free disk space, such as "lower log.retention.hours"
-  const char* place;            // a suggested location instead of /tmp, such as "/var/lib/kafka"
-};
-// Appends the findings about a directory. `file` is the configuration file that names it. Performs no I/O.
-void check_directory(const DirectoryFacts& directory, const std::string& file, const DirectoryAdvice& advice,
-                     Findings& out);
+// Appends the findings about a directory, which `key` names in the configuration `file`. Performs no I/O.
+void check_directory(const DirectoryFacts& directory, const std::string& file, const char* key, Findings& out);
 
 }  // namespace kz::cmd

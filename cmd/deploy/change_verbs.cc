@@ -60,7 +60,7 @@ Fallible<int> run_apply(const VerbCall& call) {
     // The cluster works without the id in the file, which may be read-only.
     if (const Fallible<void> recorded = record_top_level_key(call.spec_path(), "cluster-id", result.cluster_id);
         !recorded) {
-      call.frontend.print_findings({{cmd::Level::kWarning, "", recorded.error().what(), recorded.error().remedy}});
+      call.frontend.print_findings({error_finding(Level::kWarning, "record_failed", "", recorded.error())});
     }
   }
   Fallible<void> all = deployment->require_all_hosts();

@@ -72,12 +72,10 @@ Fallible<int> run_render(const VerbCall& call) {
     return !host.all_interfaces.has_value() && !is_loopback(host.address);
   };
   if (std::ranges::any_of(spec.hosts, is_undecided)) {
-    call.frontend.print_findings({{cmd::Level::kNote, "", "with these files, the servers bind all interfaces",
-                                   "if each host has its address, set all-interfaces = false in [defaults]"}});
+    call.frontend.print_findings({Finding::note("rendered_for_all_interfaces", "")});
   }
   if (spec.secure) {
-    call.frontend.print_findings(
-        {{cmd::Level::kWarning, "", "the files need tls/host.pem and tls/trust.pem, which only `apply` creates", ""}});
+    call.frontend.print_findings({Finding::warning("rendered_without_certificates", "")});
   }
   return 0;
 }

@@ -126,7 +126,7 @@ std::unique_ptr<Deployment> connect_selected(const VerbCall& call, const Cluster
 
 Fallible<int> run_check(const VerbCall& call) {
   KZ_TRY(ClusterSpec spec, call.load_spec());
-  cmd::Findings findings = check_spec(spec);
+  Findings findings = check_spec(spec);
   if (!has_problem(findings)) {
     KZ_TRY(findings, check_cluster(*call.connect(std::move(spec))));
   }

@@ -126,7 +126,7 @@ class HostReplacement {
     });
     if (plan.changes.empty()) return {};
     call_.frontend.print("These changes are made too:\n" + plan_text(plan));
-    const auto level = [](bool accepted) { return accepted ? cmd::Level::kWarning : cmd::Level::kProblem; };
+    const auto level = [](bool accepted) { return accepted ? Level::kWarning : Level::kProblem; };
     KZ_RETURN_IF_ERROR(reject_problems(
         call_.frontend, older_file_findings(before, facts, plan, level(options_.run.accept_older_file))));
     return reject_problems(call_.frontend,
@@ -158,7 +158,7 @@ class HostReplacement {
 
     // The phases would find these problems only after the replicas have moved.
     const Targets targets = wanted_releases(deployment.spec(), facts);
-    cmd::Findings findings = leaving_host_findings(deployment.spec(), facts, options_);
+    Findings findings = leaving_host_findings(deployment.spec(), facts, options_);
     check_zookeeper_addresses(deployment.spec(), facts, targets, old_, findings);
     return reject_only_problems(call_.frontend, findings);
   }

@@ -60,7 +60,7 @@ Fallible<std::vector<Authority>> trusted_authorities(Deployment& deployment) {
   CertificatePlan plan = plan_certificates(deployment.spec(), facts);
   if (!plan.trusted.empty()) return std::move(plan.trusted);
   KZ_RETURN_IF_ERROR(deployment.require_all_hosts());
-  if (!plan.findings.empty()) return failure(plan.findings.front().what, plan.findings.front().remedy);
+  if (!plan.findings.empty()) return failure(plan.findings.front().message(), plan.findings.front().remedy());
   return failure("the cluster has no CA yet", "run `kz deploy apply`");
 }
 
@@ -81,7 +81,7 @@ Fallible<ClusterSpec> load_secure_spec(const VerbCall& call) {
 
 // Also adds a finding if a port does not use the host's files.
 Fallible<void> add_certificate_row(cmd::Rows& rows, Deployment& deployment, const std::string& host,
-                                   const CertificateFacts& files, cmd::Findings& findings) {
+                                   const CertificateFacts& files, Findings& findings) {
   std::vector<std::string> keys;
   keys.reserve(files.signers.size());
   for (const Authority& signer : files.signers) keys.push_back(signer.name);
@@ -98,9 +98,9 @@ Fallible<void> add_certificate_row(cmd::Rows& rows, Deployment& deployment, cons
   rows.add(host, days_left(certificate.not_after_ms, files.clock_ms),
            fmt::format("{:%F}", fmt::gmtime(certificate.not_after_ms / 1000)), certificate.serial, certificate.issuer,
            keys, ports, certificate.names);
-  std::string stale = stale_port_text(files, served);
+  const std::string stale = stale_port_text(files, served);
   if (stale.empty()) return {};
-  findings.push_back({cmd::Level::kProblem, host, std::move(stale), "check `kz deploy logs --host " + host + "`"});
+  findings.push_back(Finding::problem("certificate_not_served", host, {{"error", stale}, {"host", host}}));
   return {};
 }
 
@@ -124,7 +124,7 @@ Fallible<int> show_certificates(const VerbCall& call, Deployment& deployment) {
   std::ranges::move(due_certificate_findings(plan, facts), std::back_inserter(plan.findings));
   call.frontend.print_findings(plan.findings);
   KZ_RETURN_IF_ERROR(deployment.require_all_hosts());
-  return std::ranges::count(plan.findings, cmd::Level::kProblem, &cmd::Finding::level) == 0 ? 0 : 1;
+  return std::ranges::count(plan.findings, Level::kProblem, &Finding::level) == 0 ? 0 : 1;
 }
 
 Fallible<void> confirm_rotation(const VerbCall& call, const CertificatePlan& plan) {

@@ -117,15 +117,15 @@ void TerminalFrontend::print(const std::string& text) {
   out_.flush();
 }
 
-void TerminalFrontend::print_findings(const cmd::Findings& findings) {
+void TerminalFrontend::print_findings(const Findings& findings) {
   const std::lock_guard lock(mutex_);
   begin_line();
-  for (const cmd::Finding& finding : findings) {
-    const bool toned = color_ && finding.level != cmd::Level::kNote;
-    const cmd::Tone tone = finding.level == cmd::Level::kProblem ? cmd::Tone::kBad : cmd::Tone::kWarning;
-    cmd::put_toned(out_, toned ? tone : cmd::Tone::kPlain, cmd::level_name(finding.level));
-    out_.line("  " + (finding.where.empty() ? "" : finding.where + ": ") + finding.what);
-    if (!finding.remedy.empty()) out_.line("         " + finding.remedy);
+  for (const Finding& finding : findings) {
+    const bool toned = color_ && finding.level != Level::kNote;
+    const cmd::Tone tone = finding.level == Level::kProblem ? cmd::Tone::kBad : cmd::Tone::kWarning;
+    cmd::put_toned(out_, toned ? tone : cmd::Tone::kPlain, level_name(finding.level));
+    out_.line("  " + (finding.where.empty() ? "" : finding.where + ": ") + finding.message());
+    if (const std::string remedy = finding.remedy(); !remedy.empty()) out_.line("         " + remedy);
   }
   out_.flush();
 }

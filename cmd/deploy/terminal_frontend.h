@@ -24,7 +24,7 @@ class TerminalFrontend final : public Frontend {
   void progress(const std::string& line) override;
   void completed(const std::string& line) override;
   void print(const std::string& text) override;
-  void print_findings(const cmd::Findings& findings) override;
+  void print_findings(const Findings& findings) override;
   Fallible<void> confirm(const std::string& question, const std::string& required_reply) override;
 
   // Call it before writing to the terminal in another way.

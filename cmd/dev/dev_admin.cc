@@ -95,8 +95,8 @@ void print_lost_logs(DevCluster& cluster) {
     return {};
   });
   std::erase_if(offline, [](const admin::OfflinePartition& partition) { return !admin::is_lost(partition); });
-  for (const admin::Diagnosis& problem : admin::diagnose_offline_partitions(offline))
-    fmt::print(stderr, "kz dev: {}\nhint: {}\n", problem.message, problem.advice);
+  for (const Finding& problem : admin::diagnose_offline_partitions(offline))
+    fmt::print(stderr, "kz dev: {}\nhint: {}\n", problem.message(), problem.remedy());
 }
 
 }  // namespace kz::dev

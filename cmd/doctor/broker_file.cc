@@ -257,9 +257,8 @@ Findings check_broker_file(const std::string& file, bool offline) {
   for (const config::ConfigProblem& p : setup.error()) {
     const std::string where = p.file.empty() ? file : p.file;
     const bool explain = !p.key.empty() && !find_trailing_comment(p.value);
-    out.push_back({Level::kProblem, p.line > 0 ? where + ":" + std::to_string(p.line) : where,
-                   (p.key.empty() ? "" : p.key + "=" + p.value + ": ") + p.message,
-                   explain ? "`kz config explain " + p.key + "` shows the valid values" : ""});
+    out.push_back(Finding::problem("setting_invalid", p.line > 0 ? where + ":" + std::to_string(p.line) : where,
+                                   {{"key", p.key}, {"value", p.value}, {"error", p.message}, {"explain", explain}}));
   }
   return out;
 }

@@ -54,7 +54,7 @@ struct BrokerFileFacts {
   bool embedded_zookeeper = false;  // the file has KRaft configuration, so there is no cluster to check
   StartReport start;
   std::vector<AddressFacts> zookeeper;
-  std::optional<admin::Diagnosis> unrelated_zookeepers;
+  std::optional<Finding> unrelated_zookeepers;
   std::vector<PeerFacts> peers;
   Findings loopback_names;                // listeners whose host name resolves to a loopback address
   std::optional<RegistryFacts> registry;  // nullopt if ZooKeeper could not be read

@@ -9,7 +9,7 @@
 #include "cmd/checks/health_check.h"
 #include "cmd/checks/known_errors.h"
 #include "cmd/cli/command_line.h"
-#include "cmd/cli/hint_target.h"
+#include "cmd/cli/command_target.h"
 #include "cmd/doctor/broker_file.h"
 #include "cmd/doctor/zoo_file.h"
 #include "cmd/kafka_client/client_keys.h"
@@ -17,10 +17,8 @@
 #include "cmd/tool/tool.h"
 #include "cmd/zk_client/zk_clusters.h"
 #include "core/admin/cluster.h"
-#include "core/admin/diagnosis.h"
 #include "core/base/error_text.h"
 #include "core/text/copy_mistakes.h"
-#include "core/text/escape.h"
 #include "core/text/host_port.h"
 #include "core/text/join.h"
 #include "core/text/number.h"
@@ -57,34 +55,28 @@ void check_cluster(const HostPort& broker, const std::string& command_config, st
                    Findings& out) {
   const auto session = AdminSession::open(broker.text(), command_config);
   if (!session) {
-    out.push_back({Level::kProblem, command_config.empty() ? broker.text() : command_config, session.error().message,
-                   session.error().hint});
+    out.push_back(error_finding(Level::kProblem, "client_invalid",
+                                command_config.empty() ? broker.text() : command_config,
+                                {.message = session.error().message, .remedy = session.error().hint}));
     return;
   }
   (*session)->set_timeout(admin::kFindClusterTimeoutMs);
   const auto cluster = (*session)->run(admin::find_cluster);
   if (!cluster) {
-    std::string remedy = ToolError(cluster.error()).hint;
-    if (remedy.empty()) remedy = (*session)->peer_problem().hint;
+    std::string hint = ToolError(cluster.error()).hint;
+    if (hint.empty()) hint = (*session)->peer_problem().hint;
     // The message of a timeout only names an internal call, so it is not shown.
     const bool timed_out = cluster.error().code == admin::AdminErrc::kTimeout;
-    if (remedy.empty() && !timed_out) {
+    if (hint.empty() && !timed_out) {
       const Findings explained = known_errors_in(ToolError(cluster.error()).to_string(), "");
-      if (!explained.empty()) remedy = explained[0].remedy;
+      if (!explained.empty()) hint = explained[0].remedy();
     }
-    if (remedy.empty()) {
-      remedy =
-          "if the listener requires SASL or TLS, pass --command-config FILE with security.protocol, sasl.* and ssl.*";
-    }
-    out.push_back({Level::kProblem, broker.text(),
-                   "the broker is reachable, but this client cannot get metadata from it" +
-                       (timed_out ? "" : ": " + cluster.error().message),
-                   std::move(remedy)});
+    out.push_back(Finding::problem("metadata_unavailable", broker.text(),
+                                   {{"error", timed_out ? "" : cluster.error().message}, {"hint", hint}}));
     return;
   }
   if (cluster->nodes.empty()) {
-    out.push_back({Level::kProblem, broker.text(), "this broker receives no metadata from the controller",
-                   std::string(admin::kNoMetadataAdvice)});
+    out.push_back(Finding::problem("no_metadata", broker.text()));
     return;
   }
   if (!checked_ids.insert(cluster->id).second) return;
@@ -108,26 +100,24 @@ void check_cluster(const HostPort& broker, const std::string& command_config, st
       facts.settings = (*session)->run(admin::fetch_broker_settings, reached->first, checked_settings());
       facts.quotas = visible_quotas(**session);
       if (facts.settings.empty() && facts.status.misdirected.empty() && facts.status.unsupported_checks.empty()) {
-        facts.status.skipped_checks.push_back(
-            "the settings of broker " + std::to_string(reached->first) +
-            ": it does not respond, or this user lacks DescribeConfigs on the cluster");
+        facts.status.skipped_checks.push_back(Finding::warning("settings_unchecked", "", {{"broker", reached->first}}));
       }
     } else {
-      facts.status.skipped_checks.push_back("topics, disks and groups: " + status.error().message);
+      facts.status.record_skipped_check("status", status.error().message);
     }
   }
   add(out, cluster_findings(facts));
 }
 
-// Returns the brokers of the first cluster that is registered in this ZooKeeper, at the root or under a chroot. Sets
-// the finding's remedy to the bootstrap servers of all such clusters.
+// Returns the brokers of the first cluster that is registered in this ZooKeeper, at the root or under a chroot. Adds
+// the bootstrap servers of all such clusters to the finding.
 std::vector<HostPort> registered_brokers(const HostPort& zookeeper, Finding& finding, Findings& out) {
   std::vector<HostPort> brokers;
   const auto znodes = open_zookeeper(zookeeper.text(), {}, std::nullopt);
   const auto clusters = znodes ? find_clusters(**znodes) : std::unexpected(znodes.error());
   if (!clusters) {
-    out.push_back(unchecked_finding(zookeeper.text(), "which brokers are registered: " + clusters.error().message,
-                                    clusters.error().hint));
+    out.push_back(Finding::problem("brokers_unchecked", zookeeper.text(),
+                                   {{"error", clusters.error().message}, {"hint", clusters.error().hint}}));
     return brokers;
   }
   std::vector<std::string> lines;
@@ -143,11 +133,7 @@ std::vector<HostPort> registered_brokers(const HostPort& zookeeper, Finding& fin
     const std::string chroot = cluster.chroot.empty() ? "" : " (chroot " + cluster.chroot + ")";
     if (!names.empty()) lines.push_back("--bootstrap-server " + join(names, ",") + chroot);
   }
-  finding.remedy = join(lines, "; ");
-  if (lines.empty()) {
-    finding.remedy = clusters->empty() ? "no Kafka cluster was found at its root or up to two levels below"
-                                       : "no broker of this Kafka cluster is running: start one";
-  }
+  finding.arguments = {{"clusters", clusters->size()}, {"bootstrap_options", join(lines, "; ")}};
   return brokers;
 }
 
@@ -188,9 +174,8 @@ void check_addresses(const std::vector<GivenAddress>& addresses, bool brokers_ex
   std::set<std::string> clusters;
   for (const auto& broker : brokers) check_cluster(broker, command_config, clusters, out);
   if (clusters.size() > 1) {
-    out.push_back({Level::kWarning, "",
-                   "these brokers belong to " + std::to_string(clusters.size()) + " clusters: " + join(clusters, ", "),
-                   "all brokers of a cluster need the same zookeeper.connect, including the chroot"});
+    out.push_back(Finding::warning("several_clusters", "",
+                                   {{"count", clusters.size()}, {"clusters", boost::json::value_from(clusters)}}));
   }
 }
 
@@ -203,15 +188,14 @@ void check_client_file(const std::string& file, const std::vector<Property>& pro
     const ClientKey* key = find_client_key(p.key);
     if (p.key == "bootstrap.servers") servers = p.value;
     if (const std::string advice = property_advice(p.key, p.value); !advice.empty()) {
-      out.push_back({Level::kWarning, where, advice, ""});
+      out.push_back(error_finding(Level::kWarning, "config_warning", where, {advice}));
     } else if (!is_client_property(p.key)) {
       const std::string near = nearest(p.key, names);
-      out.push_back({Level::kWarning, where, p.key + " is not a known key and is ignored",
-                     near.empty() ? "" : "did you mean " + near + "?"});
+      out.push_back(Finding::warning("key_unknown", where, {{"key", p.key}, {"nearest", near}}));
     } else if (key != nullptr) {
       if (const auto parsed = config::parse_config(key->key, p.value); !parsed) {
-        out.push_back(
-            {Level::kProblem, where, parsed.error().text(), "the value must be " + config::config_allowed(key->key)});
+        out.push_back(Finding::problem(
+            "value_invalid", where, {{"error", parsed.error().text()}, {"allowed", config::config_allowed(key->key)}}));
       }
     }
   }
@@ -219,15 +203,12 @@ void check_client_file(const std::string& file, const std::vector<Property>& pro
   const auto list = parse_bootstrap(servers);
   for (const auto& server : list.servers) addresses.push_back({server});
   if (!list.bad.empty()) {
-    out.push_back({Level::kProblem, file, "bootstrap.servers: " + list.bad + " is not a valid address",
-                   "use the form host:port"});
+    out.push_back(Finding::problem("bootstrap_invalid", file, {{"address", list.bad}}));
   }
   if (!addresses.empty()) {
     check_addresses(addresses, true, file, out);
   } else if (list.bad.empty()) {
-    out.push_back({Level::kWarning, file, "only the keys were checked: the file has no bootstrap.servers",
-                   "`kz doctor --bootstrap-server HOSTS --command-config " + shell_quote_for_display(file) +
-                       "` tests it against a cluster"});
+    out.push_back(Finding::warning("no_bootstrap_servers", file, {{"file", file}}));
   }
 }
 
@@ -278,9 +259,8 @@ void check_repeated(const std::string& path, const std::vector<Property>& proper
   for (const Property& p : properties) {
     const Property* before = std::exchange(last[p.key], &p);
     if (before == nullptr || before->value == p.value || !is_ascii(p.key)) continue;
-    out.push_back({Level::kWarning, path + ":" + std::to_string(p.line),
-                   p.key + " is also set in line " + std::to_string(before->line) + ", and that value is ignored",
-                   "remove one of the two lines"});
+    out.push_back(Finding::warning("key_repeated", path + ":" + std::to_string(p.line),
+                                   {{"key", p.key}, {"line", before->line}}));
   }
 }
 
@@ -289,13 +269,12 @@ bool check_file(const std::string& path, const Invocation& invocation, bool offl
   bool whole = true;
   const auto text = read_tail(path, whole);
   if (!text) {
-    out.push_back({Level::kProblem, path, error_text(text.error()), "check the path and the file's permissions"});
+    out.push_back(Finding::problem("file_unreadable", path, {{"error", error_text(text.error())}}));
     return false;
   }
   const auto properties = parse_properties(*text);
   if (!properties && (path.ends_with(".properties") || path.ends_with(".cfg"))) {
-    out.push_back({Level::kProblem, path + ":" + std::to_string(properties.error().detail), "malformed \\uxxxx escape",
-                   "write a backslash as \\\\"});
+    out.push_back(Finding::problem("escape_malformed", path + ":" + std::to_string(properties.error().detail)));
     return true;
   }
   const FileKind kind = properties && whole ? kind_of_file(path, *properties) : FileKind::kLog;
@@ -315,8 +294,7 @@ bool check_file(const std::string& path, const Invocation& invocation, bool offl
   }
   const std::string name = whole ? path : path + " (last 64 MB)";
   Findings errors = known_errors_in(*text, name);
-  if (errors.empty())
-    errors.push_back({Level::kNote, name, "the file contains no error that kz doctor recognizes", ""});
+  if (errors.empty()) errors.push_back(Finding::note("no_known_error", name));
   add(out, std::move(errors));
   return false;
 }
@@ -334,21 +312,28 @@ Tone level_tone(const boost::json::value& level) {
 
 // `checked_system` is true if a server or a configuration was checked. Without that, the absence of findings does not
 // mean that anything is healthy, so no summary is printed.
-int print_findings(const Findings& findings, Format format, bool checked_system) {
-  static constexpr Column kColumns[] = {{.key = "level", .tone = level_tone}, {"where"}, {"finding"}, {"remedy"}};
+int print_findings(const Findings& findings, Format format, bool checked_system, const CommandWords& target) {
+  static constexpr Column kColumns[] = {{.key = "level", .tone = level_tone},
+                                        {"where"},
+                                        {"finding"},
+                                        {"remedy"},
+                                        {.key = "code", .wide = true},
+                                        {.key = "arguments", .wide = true},
+                                        {.key = "commands", .wide = true}};
   Output out;
   Rows rows(format, kColumns);
   const bool has_problem =
       std::any_of(findings.begin(), findings.end(), [](const Finding& f) { return f.level == Level::kProblem; });
   for (const Finding& f : findings) {
     if (format != Format::kClassic) {
-      rows.add(level_name(f.level), f.where, f.what, f.remedy);
+      rows.add_object(f.to_json("finding", for_target(target)));
       continue;
     }
+    const RenderedFinding text = f.render(for_target(target));
     const std::string level = level_name(f.level);
     put_toned(out, level_tone(boost::json::value(level)), level);
-    out.put("  " + (f.where.empty() ? "" : f.where + ": ") + f.what + "\n");
-    if (!f.remedy.empty()) out.line("         " + f.remedy);
+    out.put("  " + (f.where.empty() ? "" : f.where + ": ") + text.message + "\n");
+    if (!text.remedy.empty()) out.line("         " + text.remedy);
   }
   if (format != Format::kClassic) {
     rows.print(out);
@@ -397,21 +382,15 @@ int run_doctor(const Invocation& invocation, const Parsed& parsed) {
     }
   }
   checked_system |= !addresses.empty();
-  Findings of_servers;
-  if (!addresses.empty()) check_addresses(addresses, cluster, command_config, of_servers);
+  if (!addresses.empty()) check_addresses(addresses, cluster, command_config, found);
   // With a HOST argument, the remedies go to that host instead of the context.
-  Parsed target = parsed;
-  Invocation target_invocation = invocation;
+  CommandWords target = cluster ? target_words(invocation, parsed) : CommandWords();
   if (!cluster && !addresses.empty()) {
-    target_invocation.context.clear();
-    target.values_["bootstrap-server"] = {addresses.back().address.text()};
-    if (command_config.empty()) target.values_.erase("command-config");
+    target = {"-b", addresses.back().address.text()};
+    if (!command_config.empty()) target.insert(target.end(), {"--command-config", command_config});
   }
-  for (Finding& finding : of_servers)
-    finding.remedy = with_target(target_invocation, target, std::move(finding.remedy));
-  add(found, std::move(of_servers));
   std::stable_sort(found.begin(), found.end(), [](const Finding& a, const Finding& b) { return a.level < b.level; });
-  return print_findings(found, format_of(parsed.get("output")), checked_system);
+  return print_findings(found, format_of(parsed.get("output")), checked_system, target);
 }
 
 }  // namespace

@@ -27,9 +27,7 @@ bool check_kerberos_login(const sasl::KerberosLogin& client, sasl::KerberosServi
     hint("waiting for the KDC in krb5.conf to respond");
   const auto tried = trying.get();
   if (tried) return true;
-  const std::string text = tried.error().text();
-  const size_t remedy = std::min(text.rfind("; "), text.size());
-  out.push_back({Level::kProblem, where, text.substr(0, remedy), text.substr(std::min(remedy + 2, text.size()))});
+  out.push_back(error_finding(Level::kProblem, "kerberos_login_fails", where, tried.error()));
   return false;
 }
 
@@ -43,9 +41,7 @@ Findings check_broker_kerberos(const config::BrokerConfigs& configs, const zk::J
   for (const kafka::Endpoint& endpoint : config->advertised) {
     const auto security = broker::listener_security(configs, jaas, endpoint);
     if (security && security->sasl && security->mechanisms.empty()) {
-      out.push_back({Level::kWarning, file + ", listener " + endpoint.listener,
-                     "no client can log in: the only mechanism is GSSAPI, and the JAAS file has no Krb5LoginModule",
-                     "add that module, or set sasl.enabled.mechanisms to the mechanisms that your clients use"});
+      out.push_back(Finding::warning("no_usable_mechanism", file + ", listener " + endpoint.listener));
     }
     if (!security || !security->kerberos) continue;
     const sasl::KerberosLogin& login = security->kerberos->login;

@@ -3,8 +3,8 @@
 #pragma once
 #include <string>
 
-#include "cmd/checks/finding.h"
 #include "core/config/dynamic_config.h"
+#include "core/findings/finding.h"
 #include "core/zk/config/config.h"
 #include "core/zk/config/jaas.h"
 

@@ -26,14 +26,15 @@ StartReport report_start(const std::function<std::vector<std::string>()>& dry_ru
   return out;
 }
 
-void add_start_findings(const StartReport& report, const std::string& file, const std::string& server, Findings& out) {
-  for (const std::string& warning : report.warnings) out.push_back({Level::kWarning, file, warning, ""});
-  for (const std::string& line : report.logged_errors) {
-    out.push_back({Level::kProblem, file, server + " would log: " + line, ""});
-  }
-  for (const std::string& error : report.errors) {
-    out.push_back({Level::kProblem, file, server + " cannot start: " + error, ""});
-  }
+void add_start_findings(const StartReport& report, const std::string& file, const char* server, bool running,
+                        Findings& out) {
+  const auto add = [&](const char* code, const std::string& error) {
+    out.push_back(Finding::problem(code, file, {{"server", server}, {"running", running}, {"error", error}}));
+  };
+  for (const std::string& warning : report.warnings)
+    out.push_back(error_finding(Level::kWarning, "trust_expired", file, {warning}));
+  for (const std::string& line : report.logged_errors) add("start_logs_error", line);
+  for (const std::string& error : report.errors) add("start_fails", error);
 }
 
 }  // namespace kz::cmd

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "cmd/checks/finding.h"
+#include "core/findings/finding.h"
 
 namespace kz::cmd {
 
@@ -20,6 +20,7 @@ struct StartReport {
 StartReport report_start(const std::function<std::vector<std::string>()>& dry_run);
 
 // `server` is the subject of the messages, such as "the broker". Performs no I/O.
-void add_start_findings(const StartReport& report, const std::string& file, const std::string& server, Findings& out);
+void add_start_findings(const StartReport& report, const std::string& file, const char* server, bool running,
+                        Findings& out);
 
 }  // namespace kz::cmd

@@ -135,7 +135,7 @@ ZooFileFacts collect_zoo_facts(const std::string& file, zk::ZooConfig config, bo
 Findings check_zoo_file(const std::string& file, const Invocation& invocation, bool offline) {
   const VariableLookup variable = server_variables(invocation);
   const auto properties = load_system_properties(Launcher::kKafkaServer, variable);
-  if (!properties) return {{Level::kProblem, file, properties.error().text(), ""}};
+  if (!properties) return {error_finding(Level::kProblem, "system_properties_invalid", file, properties.error())};
   auto config = load_zoo_config(file, *properties);
   if (config) {
     return with_jvm_monitoring(zoo_file_findings(collect_zoo_facts(file, std::move(*config), offline)),
@@ -144,10 +144,8 @@ Findings check_zoo_file(const std::string& file, const Invocation& invocation, b
   Findings out;
   std::istringstream lines(config.error().message);
   for (std::string line; std::getline(lines, line);) {
-    out.push_back({Level::kProblem, line.starts_with(file) ? "" : file, line, ""});
-    if (!config.error().bad_myid) continue;
-    out.back().remedy =
-        "the myid file in dataDir must contain only the number of this host's server.N line: `echo 1 > DATADIR/myid`";
+    out.push_back(Finding::problem("zoo_cfg_invalid", line.starts_with(file) ? "" : file,
+                                   {{"error", line}, {"bad_myid", config.error().bad_myid}}));
   }
   return out;
 }

@@ -96,7 +96,8 @@ int cannot_start(const std::string& problem) {
 std::vector<std::string> listener_mistakes(const BrokerSetup& setup) {
   std::vector<std::string> out;
   for (const kafka::Endpoint& endpoint : setup.loaded.config.bind_endpoints) {
-    if (const auto name = loopback_name_finding(endpoint.host, "")) out.push_back(name->what + "; " + name->remedy);
+    if (const auto name = loopback_name_finding(endpoint.host, ""))
+      out.push_back(name->message() + "; " + name->remedy());
   }
   if (setup.kraft) return out;  // there are no other brokers to log in to
   const config::BrokerConfigs configs(setup.options.properties.values);

@@ -189,7 +189,7 @@ std::vector<std::string> note_zoo_mistakes(const std::string& file, zk::ZooConfi
   if (id && config.wants_quorum()) {
     const auto add = [&](const std::string& text) { out.push_back(file + ": " + text); };
     if (const auto valid = zk::check_client_port(config, *id); !valid) add(valid.error().text());
-    if (const auto name = loopback_member_finding(config, *id, file)) add(name->what + "; " + name->remedy);
+    if (const auto name = loopback_member_finding(config, *id, file)) add(name->message() + "; " + name->remedy());
     if (const auto mistake = election_address_mistake(config, *id)) add(*mistake);
   }
   config.notices.insert(config.notices.end(), out.begin(), out.end());

@@ -136,7 +136,8 @@ void diagnose_brokers(const ClusterStatus& s, Findings& out) {
   if (!s.down_brokers().empty()) add("brokers_down", restore_isr_arguments(s));
   for (const auto& [id, other] : s.misdirected) {
     const client::ClusterNode& node = s.brokers.at(id);
-    add("broker_misdirected", {{"broker", id}, {"address", host_port_text(node.host, node.port)}, {"other", other}});
+    add("broker_misdirected", {{"broker", id}, {"address", host_port_text(node.host, node.port)}});
+    out.back().arguments.insert(other.begin(), other.end());
   }
   if (!s.brokers_without_metadata.empty())
     add("no_metadata", {{"brokers", boost::json::value_from(s.brokers_without_metadata)}});
@@ -148,7 +149,7 @@ void diagnose_brokers(const ClusterStatus& s, Findings& out) {
     }
   }
   add_stalled_work(s, Level::kProblem, out);
-  for (const std::string& query : s.failed_queries) add("query_failed", {{"error", query}});
+  out.insert(out.end(), s.failed_queries.begin(), s.failed_queries.end());
 }
 
 // The remedy is for one of the topics. It adds replicas only if there are enough brokers.
@@ -230,17 +231,17 @@ boost::json::array broker_health_json(const ClusterStatus& s) {
 
 }  // namespace
 
-std::vector<Diagnosis> find_problems(const ClusterStatus& status) {
+Findings find_problems(const ClusterStatus& status) {
   Findings out;
   diagnose_zookeeper(status, out);
   diagnose_brokers(status, out);
   diagnose_replication_links(status, out);
   diagnose_partitions(status, out);
   if (auto permissions = diagnose_permissions(status.missing_permissions)) out.push_back(std::move(*permissions));
-  return {out.begin(), out.end()};
+  return out;
 }
 
-std::vector<Diagnosis> find_warnings(const ClusterStatus& status) {
+Findings find_warnings(const ClusterStatus& status) {
   Findings out;
   const auto offsets = status.topics.find(std::string(kafka::kOffsetsTopic));
   const size_t brokers = status.brokers.size() + status.down_brokers().size();
@@ -257,17 +258,16 @@ std::vector<Diagnosis> find_warnings(const ClusterStatus& status) {
   }
   add_stalled_work(status, Level::kWarning, out);
   add_group_warnings(status, out);
-  return {out.begin(), out.end()};
-}
-
-std::vector<Diagnosis> find_warnings_and_skipped_checks(const ClusterStatus& status) {
-  std::vector<Diagnosis> out = find_warnings(status);
-  for (const std::string& check : status.skipped_checks)
-    out.push_back(Finding{Level::kWarning, "check_skipped", "", {{"error", check}}});
   return out;
 }
 
-std::optional<Diagnosis> diagnose_unrelated_zookeepers(const std::vector<ZooKeeperHealth>& servers) {
+Findings find_warnings_and_skipped_checks(const ClusterStatus& status) {
+  Findings out = find_warnings(status);
+  out.insert(out.end(), status.skipped_checks.begin(), status.skipped_checks.end());
+  return out;
+}
+
+std::optional<Finding> diagnose_unrelated_zookeepers(const std::vector<ZooKeeperHealth>& servers) {
   const auto count = [&](std::string_view mode) { return std::ranges::count(servers, mode, &ZooKeeperHealth::mode); };
   const bool in_ensemble = count("follower") + count("observer") + count(kNoQuorumMode) + count(kReadOnlyMode) > 0;
   if (count("standalone") + std::max<ptrdiff_t>(count("leader"), in_ensemble ? 1 : 0) < 2) return std::nullopt;
@@ -278,7 +278,7 @@ std::optional<Diagnosis> diagnose_unrelated_zookeepers(const std::vector<ZooKeep
   return Finding{Level::kProblem, "zookeepers_unrelated", "", {{"servers", boost::json::value_from(modes)}}};
 }
 
-std::optional<Diagnosis> diagnose_permissions(const MissingPermissions& missing) {
+std::optional<Finding> diagnose_permissions(const MissingPermissions& missing) {
   if (!missing.cluster && !missing.topics && !missing.groups) return std::nullopt;
   return Finding{Level::kProblem,
                  "describe_denied",
@@ -286,7 +286,7 @@ std::optional<Diagnosis> diagnose_permissions(const MissingPermissions& missing)
                  {{"cluster", missing.cluster}, {"topics", missing.topics}, {"groups", missing.groups}}};
 }
 
-std::vector<Diagnosis> diagnose_offline_partitions(const std::vector<OfflinePartition>& partitions) {
+Findings diagnose_offline_partitions(const std::vector<OfflinePartition>& partitions) {
   enum Cause : uint8_t { kLost, kNoReplica, kNoInSyncReplica, kWaiting, kElecting };
   constexpr const char* kCodes[] = {"offline_lost_log", "offline_no_replica", "offline_no_in_sync_replica",
                                     "offline_waiting", "offline_electing"};
@@ -317,7 +317,7 @@ std::vector<Diagnosis> diagnose_offline_partitions(const std::vector<OfflinePart
       group.wait_ms = std::max(group.wait_ms, r.wait_ms.value_or(0));
     }
   }
-  std::vector<Diagnosis> out;
+  Findings out;
   for (const auto& [cause, group] : groups) {
     boost::json::object arguments{{"brokers", boost::json::value_from(group.down)},
                                   {"unusable", boost::json::value_from(group.unusable)}};
@@ -328,7 +328,7 @@ std::vector<Diagnosis> diagnose_offline_partitions(const std::vector<OfflinePart
   return out;
 }
 
-std::optional<Diagnosis> diagnose_coordinators(const ClusterStatus& status) {
+std::optional<Finding> diagnose_coordinators(const ClusterStatus& status) {
   const auto topic = status.topics.find(std::string(kafka::kOffsetsTopic));
   if (topic == status.topics.end()) return std::nullopt;
   size_t offline = 0;
@@ -355,10 +355,6 @@ std::map<BrokerId, BrokerLoad> broker_loads(const ClusterStatus& status) {
     }
   }
   return out;
-}
-
-void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const ClusterStatus& status) {
-  json = status_json(status);
 }
 
 boost::json::object status_json(const ClusterStatus& status, const CompleteCommand& complete) {

@@ -1,6 +1,5 @@
 // Derives problems and warnings from a ClusterStatus, each with a suggested fix. All functions are pure.
 #pragma once
-#include <boost/json/value_from.hpp>
 #include <map>
 #include <optional>
 #include <string>
@@ -17,34 +16,21 @@ namespace kz::admin {
 inline constexpr int kDiskNearlyFullPercent = 90;
 inline constexpr int kDiskFullPercent = 100;
 
-inline constexpr std::string_view kNoMetadataAdvice =
-    "the controller must be able to reach the broker's advertised.listeners and must be allowed ClusterAction "
-    "(super.users); run `kz doctor server.properties` on the broker's host to check both";
-inline constexpr std::string_view kRestoreQuorumAdvice =
-    "a majority of the ensemble must be running and able to reach each other; `kz doctor zoo.cfg` on a ZooKeeper host "
-    "tests that";
-
-// A finding with its English texts.
-struct Diagnosis : Finding {
-  Diagnosis(const Finding& finding) : Finding(finding), message(finding.message()), advice(finding.remedy()) {}
-  std::string message, advice;
-};
-
 // Returns the current failures. Causes, such as a broker that is down, come before their consequences.
-std::vector<Diagnosis> find_problems(const ClusterStatus& status);
+Findings find_problems(const ClusterStatus& status);
 // Returns the conditions that need attention although the cluster works.
-std::vector<Diagnosis> find_warnings(const ClusterStatus& status);
+Findings find_warnings(const ClusterStatus& status);
 // Like find_warnings(), followed by one warning for each skipped check.
-std::vector<Diagnosis> find_warnings_and_skipped_checks(const ClusterStatus& status);
+Findings find_warnings_and_skipped_checks(const ClusterStatus& status);
 
 // Reports partitions without a leader, grouped by what brings them back. `kz deploy` gives the same advice.
-std::vector<Diagnosis> diagnose_offline_partitions(const std::vector<OfflinePartition>& partitions);
+Findings diagnose_offline_partitions(const std::vector<OfflinePartition>& partitions);
 // Three more of the checks in find_problems(). Each returns nullopt if it finds no problem.
 // Reports servers of one connect string that do not form one ensemble.
-std::optional<Diagnosis> diagnose_unrelated_zookeepers(const std::vector<ZooKeeperHealth>& servers);
-std::optional<Diagnosis> diagnose_permissions(const MissingPermissions& missing);
+std::optional<Finding> diagnose_unrelated_zookeepers(const std::vector<ZooKeeperHealth>& servers);
+std::optional<Finding> diagnose_permissions(const MissingPermissions& missing);
 // Reports offline partitions of __consumer_offsets. No broker lists the groups that they store.
-std::optional<Diagnosis> diagnose_coordinators(const ClusterStatus& status);
+std::optional<Finding> diagnose_coordinators(const ClusterStatus& status);
 
 // The number of partitions that a broker leads and hosts.
 struct BrokerLoad {
@@ -57,6 +43,5 @@ std::map<BrokerId, BrokerLoad> broker_loads(const ClusterStatus& status);
 // {"cluster_id", "healthy", "topics", "partitions", "brokers", "zookeeper", "log_dirs", "offline_replicas", "groups",
 // "problems", "warnings", "reassigning_partitions"}
 boost::json::object status_json(const ClusterStatus& status, const CompleteCommand& complete = {});
-void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const ClusterStatus& status);
 
 }  // namespace kz::admin

@@ -22,11 +22,16 @@ using kafka::ErrorCode;
 constexpr size_t kHealthyTopicConfigsMax = 500;
 constexpr const char* kZooKeeperConnectKey = "zookeeper.connect";
 
-void record_failed_query(ClusterStatus& status, const std::string& subject, const AdminError& error) {
+// `subject` is a case of the phrase @subject.
+void record_failed_query(ClusterStatus& status, const char* subject, const AdminError& error,
+                         std::optional<BrokerId> broker = {}) {
   if (error.code == AdminErrc::kAuthorization) return;  // reported through missing_permissions
-  if (error.code == AdminErrc::kUnsupportedApi) return status.unsupported_checks.push_back(subject);
+  boost::json::object arguments{{"subject", subject}, {"broker", boost::json::value_from(broker)}};
+  if (error.code == AdminErrc::kUnsupportedApi)
+    return add_once(status.unsupported_checks, Finding::note("query_unsupported", "", std::move(arguments)));
   const auto& stall = error.details().stall;
-  status.failed_queries.push_back(subject + ": " + (stall ? stall->cause : error.message));
+  arguments["error"] = stall ? stall->cause : error.message;
+  status.failed_queries.push_back(Finding::problem("query_failed", "", std::move(arguments)));
 }
 
 Task<AdminResult<Topics>> describe_offsets_topic(Client& client) {
@@ -40,10 +45,8 @@ Task<bool> check_controller(Client& client, ClusterStatus& status) {
   const auto response = co_await client.send<kafka::ListPartitionReassignmentsResponse>(
       "listPartitionReassignments", Route::controller(), 0, std::move(request));
   if (!response) {
-    if (response.error().code != AdminErrc::kUnsupportedApi) {
-      record_failed_query(status, "the controller (broker " + std::to_string(status.controller) + ")",
-                          response.error());
-    }
+    if (response.error().code != AdminErrc::kUnsupportedApi)
+      record_failed_query(status, "controller", response.error(), status.controller);
     co_return false;
   }
   const auto& body = response->body;
@@ -61,10 +64,8 @@ Task<void> fetch_min_isr_of(Client& client, std::vector<std::string> topics, Clu
   const auto configs = co_await describe_topic_configs(client, std::move(topics));
   if (!configs) {
     if (configs.error().code == AdminErrc::kUnsupportedApi)
-      co_return record_failed_query(status, "min.insync.replicas", configs.error());
-    const std::string skipped = "min.insync.replicas: " + configs.error().message;
-    if (std::ranges::count(status.skipped_checks, skipped) == 0) status.skipped_checks.push_back(skipped);
-    co_return;
+      co_return record_failed_query(status, "min_isr", configs.error());
+    co_return status.record_skipped_check("min_isr", configs.error().message);
   }
   for (const auto& topic : *configs) {
     for (const ConfigEntry& entry : topic.second) {
@@ -95,7 +96,7 @@ Task<std::set<BrokerId>> check_log_dirs(Client& client, ClusterStatus& status) {
     const BrokerId broker = entry.first;
     if (entry.second || entry.second.error().code != AdminErrc::kTimeout) responsive.insert(broker);
     if (!entry.second) {
-      record_failed_query(status, "the log directories of broker " + std::to_string(broker), entry.second.error());
+      record_failed_query(status, "log_dirs", entry.second.error(), broker);
       continue;
     }
     for (const LogDirDescription& dir : *entry.second) {
@@ -126,7 +127,7 @@ Task<void> check_broker_metadata(Client& client, const std::set<BrokerId>& respo
   for (const auto& entry : responses) {
     if (!entry.second || entry.second->body.brokers.empty()) status.brokers_without_metadata.insert(entry.first);
     const std::string cluster = entry.second ? entry.second->body.cluster_id.value_or(status.id) : status.id;
-    if (cluster != status.id) status.misdirected[entry.first] = "a broker of cluster " + cluster;
+    if (cluster != status.id) status.misdirected[entry.first] = {{"other_cluster", cluster}};
   }
 }
 
@@ -146,20 +147,20 @@ Task<void> check_broker_ids(Client& client, const std::set<BrokerId>& responsive
     const std::string message = response->body.results.front().error_message.value_or("");
     if (!message.starts_with(kOtherBroker)) continue;
     const auto actual = leading_integer<BrokerId>(std::string_view(message).substr(kOtherBroker.size()));
-    if (actual) status.misdirected.emplace(id, "broker " + std::to_string(*actual));
+    if (actual) status.misdirected.emplace(id, boost::json::object{{"other_broker", *actual}});
   }
 }
 
 Task<void> check_group_lag(Client& client, ClusterStatus& status) {
   auto groups = co_await all_consumer_groups(client);
   if (!groups) {
-    record_failed_query(status, "the consumer groups", groups.error());
+    record_failed_query(status, "groups", groups.error());
     co_return;
   }
   LagOptions options{std::move(*groups)};
   auto lags = co_await measure_lag(client, std::move(options));
   if (!lags) {
-    record_failed_query(status, "the consumer lag", lags.error());
+    record_failed_query(status, "lag", lags.error());
     co_return;
   }
   status.groups = std::move(*lags);
@@ -198,10 +199,13 @@ size_t ClusterStatus::partition_count() const {
   return count;
 }
 
+void ClusterStatus::record_skipped_check(const char* subject, const std::string& error) {
+  add_once(skipped_checks, Finding::warning("check_skipped", "", {{"subject", subject}, {"error", error}}));
+}
+
 void ClusterStatus::record_group_progress(GroupProgress progress) {
   group_progress = std::move(progress);
-  if (!group_progress.check_error.empty())
-    skipped_checks.push_back("for stalled groups: " + group_progress.check_error);
+  if (!group_progress.check_error.empty()) record_skipped_check("stalled_groups", group_progress.check_error);
 }
 
 Task<AdminResult<ClusterDescription>> find_usable_cluster(Client& client) {
@@ -250,8 +254,7 @@ Task<AdminResult<ClusterStatus>> fetch_coordinator_status(Client& client) {
   } else if (topics.error().code == AdminErrc::kTimeout) {
     co_return std::unexpected(topics.error());
   } else if (topics.error().code == AdminErrc::kAuthorization) {
-    status.skipped_checks.emplace_back(
-        "whether all coordinators are up: this user lacks Describe on __consumer_offsets");
+    status.skipped_checks.push_back(Finding::warning("coordinators_unchecked", ""));
   }
   status.brokers = client.brokers();
   co_return std::move(status);

@@ -18,6 +18,7 @@
 #include "core/admin/topics.h"
 #include "core/admin/zookeeper_health.h"
 #include "core/base/topic_partition.h"
+#include "core/findings/finding.h"
 
 namespace kz::admin {
 
@@ -49,7 +50,8 @@ struct ClusterStatus {
   std::string controller_error;  // the controller's explanation, if it cannot apply changes
   std::map<BrokerId, client::ClusterNode> brokers;
   std::set<BrokerId> brokers_without_metadata;  // registered, but not receiving the controller's updates
-  std::map<BrokerId, std::string> misdirected;  // who responds at a broker's advertised address instead: "broker 0"
+  // Who responds at a broker's advertised address instead: {"other_broker": 0} or {"other_cluster": ID}.
+  std::map<BrokerId, boost::json::object> misdirected;
   std::vector<LogDirHealth> log_dirs;
 
   Topics topics;
@@ -67,15 +69,17 @@ struct ClusterStatus {
   std::chrono::seconds stall_window = kDefaultStallWindow;
 
   MissingPermissions missing_permissions;
-  // Each entry has the form "SUBJECT: ERROR". A failed query is a problem; a skipped check is only a warning.
-  std::vector<std::string> failed_queries;
-  std::vector<std::string> skipped_checks;
+  // A failed query is a problem; a skipped check is only a warning.
+  Findings failed_queries;
+  Findings skipped_checks;
   // The subjects for which the brokers lack an optional API, as hosted services do. That is no fault.
-  std::vector<std::string> unsupported_checks;
+  Findings unsupported_checks;
 
   // The brokers that host replicas but are not registered.
   std::set<BrokerId> down_brokers() const;
   size_t partition_count() const;
+  // `subject` is a case of the phrase @subject.
+  void record_skipped_check(const char* subject, const std::string& error);
   // Stores the result of check_group_progress().
   void record_group_progress(GroupProgress progress);
 };

@@ -29,8 +29,7 @@ AdminResult<std::vector<LogDirDescription>> read_log_dirs(kafka::DescribeLogDirs
   std::vector<LogDirDescription> dirs;
   for (auto& result : response.results) {
     LogDirDescription dir{std::move(result.log_dir), result.error_code, {}, result.total_bytes, result.usable_bytes};
-    for (const auto& s : result.stalled)
-      dir.stalled.push_back({stall_finding(s), s.problem, s.advice, s.work == "replay"});
+    for (const auto& s : result.stalled) dir.stalled.push_back({stall_finding(s), s.work == "replay"});
     dir.topics.reserve(result.topics.size());
     for (auto& source : result.topics) {
       const auto partitions = std::move(source.partitions);  // freed per topic, to limit peak memory

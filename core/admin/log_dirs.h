@@ -28,9 +28,7 @@ struct TopicLogs {
 
 // Background work in a log directory that makes no progress. Only kz's brokers report it.
 struct StallReport {
-  Finding finding;  // a problem if a disk or a replica is unusable; otherwise clients are still served
-  std::string problem;
-  std::string advice;
+  Finding finding;            // a problem if a disk or a replica is unusable; otherwise clients are still served
   bool is_set_aside = false;  // the directory has records that wait for `kz set-aside`
 };
 

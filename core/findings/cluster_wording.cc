@@ -44,7 +44,9 @@ constexpr Wording kClusterWording[] = {
     // The cluster only knows that they are not registered. They may run with another chroot.
     {"brokers_down", "{@brokers} {brokers#is|are} down",
      "{@restore_isr}; for a broker that is running, see `$ kz doctor server.properties` on its host"},
-    {"broker_misdirected", "broker {broker} advertises {address}, but {other} responds there",
+    {"broker_misdirected",
+     "broker {broker} advertises {address}, but {other_cluster?a broker of cluster {other_cluster}|broker "
+     "{other_broker}} responds there",
      "set advertised.listeners of broker {broker} to its own address, and restart it"},
     {"no_metadata",
      "{brokers?{@brokers} {brokers#receives|receive}|this broker receives} no metadata from the controller",
@@ -166,9 +168,9 @@ constexpr Wording kClusterWording[] = {
      "directories out of log.dirs, and start it again"},
 
     // Failed queries and missing permissions
-    {"query_failed", "could not query {error}", "`$ kz doctor` tests the address of each broker"},
+    {"query_failed", "could not query {@subject}: {error}", "`$ kz doctor` tests the address of each broker"},
     {"query_unsupported", "the brokers do not report {@subject}"},
-    {"check_skipped", "could not check {error}"},
+    {"check_skipped", "could not check {@subject}: {error}"},
     {"coordinators_unchecked",
      "could not check whether all coordinators are up: this user lacks Describe on __consumer_offsets"},
     {"describe_denied",
@@ -176,6 +178,68 @@ constexpr Wording kClusterWording[] = {
      "{groups?groups}, so the output may be incomplete",
      "an administrator can grant it with `$ kz acls --add --allow-principal User:NAME --operation Describe "
      "{cluster?--cluster} {topics?--topic *} {groups?--group *}`"},
+
+    // Addresses
+    {"@open_port",
+     "open the port in the firewall of {host}; with firewalld: `$ firewall-cmd --permanent --add-port={port}/tcp && "
+     "firewall-cmd --reload`"},
+    {"@connect_error",
+     "{cause=unresolved?the name {host} does not resolve on this machine}{cause=refused?connection refused: the host "
+     "is up, but nothing is listening on port {port}}{cause=no_route?no route to host}{cause=timeout?connection timed "
+     "out}"},
+    {"@connect_remedy",
+     "{cause=unresolved?check the spelling, or add the name to DNS or "
+     "/etc/hosts|{cause=refused?{other_listeners?{other_listeners}|if {expected} is running, `$ ss -ltn` on {host} "
+     "shows the address it listens on}|if `$ ping {host}` gets a response, {@open_port}}}"},
+    {"address_unreachable", "{@connect_error}", "{@connect_remedy}"},
+    {"port_blocked", "a firewall blocks port {port}; the host itself is up", "{@open_port}"},
+    {"server_without_quorum", "this ZooKeeper server has no quorum and is not serving clients",
+     "{voters_reachable?enough election ports are reachable; if this persists, see the servers' logs. They need the "
+     "same server.N lines, distinct myid files, and open quorum ports|{@restore_quorum}}"},
+    {"port_uses_tls", "this port uses TLS",
+     "{port=2181?connect to the plaintext port, or set zookeeper.client.secure=true and zookeeper.ssl.* for this "
+     "client|set security.protocol=SSL (or SASL_SSL) in the client's properties, or use the address of a PLAINTEXT "
+     "listener}"},
+    {"wrong_service", "this is an {service} server, not {expected}", "check the port"},
+    {"kafka_found", "this is a Kafka broker"},
+    {"zookeeper_found", "this is a ZooKeeper server; Kafka clients need a broker's address instead",
+     "{clusters=0?no Kafka cluster was found at its root or up to two levels "
+     "below|{clusters?{bootstrap_options?{bootstrap_options}|no broker of this Kafka cluster is running: start one}}}"},
+    {"service_unidentified", "the port accepts connections but responds to neither Kafka nor ZooKeeper requests",
+     "`$ ss -ltnp` on {host} shows the process"},
+
+    // Listeners and settings
+    {"@advertises", "it advertises {address} (advertised.listeners)"},
+    {"@fix_advertised",
+     "set advertised.listeners in its server.properties to an address that clients can reach, and restart the broker"},
+    {"advertised_loopback", "{@advertises}, a loopback address that remote clients cannot use", "{@fix_advertised}"},
+    {"advertised_unreachable", "{@advertises}, which cannot be reached from here: {@connect_error}",
+     "{@connect_remedy}; if the address is wrong, {@fix_advertised}"},
+    {"advertised_other_service", "{@advertises}, but the service at that address is not a Kafka broker",
+     "{@fix_advertised}"},
+    {"quota_too_low", "the quota {key}={value} is so low that the client can hardly work",
+     "raise it, or remove it with `$ kz configs --alter {options} --delete-config {key}`"},
+    {"offsets_factor_one",
+     "offsets.topic.replication.factor=1 with {count} brokers: __consumer_offsets will have one replica, so consumer "
+     "groups become unavailable when their coordinator stops",
+     "set it to {factor} on all brokers before the first consumer starts"},
+    {"min_isr_above_factor",
+     "min.insync.replicas={min_isr} exceeds default.replication.factor={factor}: topics with the default replication "
+     "factor cannot satisfy it",
+     "raise default.replication.factor, or lower min.insync.replicas"},
+    // A stopped broker that hosts no replicas does not appear in the metadata, so the cluster may have more brokers.
+    {"too_few_brokers",
+     "{key}={factor} with {live} live {live#broker|brokers}: {key=default.replication.factor?topics without an "
+     "explicit replication factor cannot be created|{key=offsets.topic.replication.factor?consumer "
+     "groups|transactional producers} cannot start}",
+     "{brokers?start {@brokers}|start more brokers, or lower the setting if the cluster should have fewer than "
+     "{factor}}"},
+    {"ensemble_even", "{count} ZooKeeper servers tolerate no more failures than {fewer} would",
+     "use an odd number of servers"},
+    {"reassignment_running", "a reassignment is in progress", "`$ kz reassign-partitions --list` shows it"},
+    {"single_broker", "broker {broker} is the only broker, so topics cannot be replicated",
+     "if there should be more brokers, run `$ kz doctor server.properties` on their hosts to see why they have not "
+     "joined"},
 };
 
 }  // namespace

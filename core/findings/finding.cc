@@ -36,10 +36,15 @@ class WordingExpander {
     while (!rest.empty()) {
       size_t length = 1;
       if (rest.starts_with("`$ ")) {
+        text_ += '`';
         words_.emplace_back();
         length = 3;
       } else if (rest[0] == '`' && !words_.empty()) {
-        end_command();
+        text_ += take_command() + '`';
+      } else if (rest.starts_with(" && ") && !words_.empty()) {
+        text_ += take_command() + " && ";
+        words_.emplace_back();
+        length = 4;
       } else if (rest[0] == ' ' && !words_.empty()) {
         words_.emplace_back();
       } else if (rest[0] == '{') {
@@ -86,11 +91,11 @@ class WordingExpander {
     return out;
   }
 
-  void end_command() {
+  std::string take_command() {
     CommandWords& command = commands_.emplace_back(std::exchange(words_, {}));
     std::erase(command, "");
     if (complete_) complete_(command);
-    text_ += "`" + command_text(command) + "`";
+    return command_text(command);
   }
 
   std::string& output() { return words_.empty() ? text_ : words_.back(); }
@@ -111,10 +116,14 @@ const char* level_name(Level level) {
 }
 
 const Wording* find_wording(std::string_view code) {
-  for (const std::span<const Wording> part : {cluster_wording()}) {
+  for (const std::span<const Wording> part : {cluster_wording(), doctor_wording(), deploy_wording()}) {
     if (const auto row = std::ranges::find(part, code, &Wording::code); row != part.end()) return &*row;
   }
   return nullptr;
+}
+
+Finding Finding::of(Level level, std::string code, std::string where, boost::json::object arguments) {
+  return {level, std::move(code), std::move(where), std::move(arguments)};
 }
 
 RenderedFinding Finding::render(const CompleteCommand& complete) const {
@@ -137,6 +146,11 @@ boost::json::object Finding::to_json(std::string_view message_key, const Complet
           {"code", code},
           {"arguments", arguments},
           {"commands", boost::json::value_from(text.commands)}};
+}
+
+void add_once(Findings& findings, Finding finding) {
+  const auto is_same = [&](const Finding& f) { return f.code == finding.code && f.arguments == finding.arguments; };
+  if (std::ranges::none_of(findings, is_same)) findings.push_back(std::move(finding));
 }
 
 Finding error_finding(Level level, std::string code, std::string where, const Failure& error) {

@@ -5,6 +5,7 @@
 //   {name#one|many}      `one` if the argument is 1 or a list of one item
 //   {@phrase}            the message of the row "@phrase"
 //   `$ kz topics {name}` a command; an argument stays one word whatever it contains, and a list gives one for each item
+//                        " && " separates two commands
 #pragma once
 #include <span>
 #include <string_view>
@@ -22,5 +23,7 @@ const Wording* find_wording(std::string_view code);
 
 // The parts of the table.
 std::span<const Wording> cluster_wording();  // the console shows these, so each needs Chinese
+std::span<const Wording> doctor_wording();
+std::span<const Wording> deploy_wording();
 
 }  // namespace kz

@@ -15,7 +15,7 @@ constexpr int64_t kClockSkewMaxMs = 3'600'000;
 StalledWork partition_stall(StalledWork::Kind kind, const TopicPartition& tp, std::string code,
                             boost::json::object arguments) {
   arguments["partition"] = partition_directory(tp);
-  return {kind, tp, {Level::kWarning, std::move(code), "", std::move(arguments)}};
+  return {kind, tp, Finding::warning(std::move(code), "", std::move(arguments))};
 }
 
 }  // namespace
@@ -87,7 +87,7 @@ StalledWork uncleanable_stall(const TopicPartition& tp, const std::string& error
 StalledWork disk_stall(const std::string& directory, Duration waited) {
   return {StalledWork::Kind::kDisk,
           {},
-          {Level::kProblem, "disk_stalled", "", {{"path", directory}, {"seconds", waited / ms(1000)}}}};
+          Finding::problem("disk_stalled", "", {{"path", directory}, {"seconds", waited / ms(1000)}})};
 }
 
 }  // namespace kz::storage

@@ -36,8 +36,8 @@ void plan_with(const ClusterSpec& spec, HostFacts liar) {
   (void)plan_text(plan);
   (void)plan_changes(spec, facts, rollback_releases(spec, facts));
   (void)check_hosts(spec, facts);
-  (void)older_file_findings(spec, facts, plan, kz::cmd::Level::kProblem);
-  (void)security_loss_findings(spec, facts, plan, kz::cmd::Level::kProblem);
+  (void)older_file_findings(spec, facts, plan, kz::Level::kProblem);
+  (void)security_loss_findings(spec, facts, plan, kz::Level::kProblem);
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-"""The problems and remedies on the overview, in Chinese."""
+"""The problems and remedies of the console, in Chinese."""
 
 import re
 
@@ -65,6 +65,7 @@ def test_an_outage_is_explained_in_chinese(kz, tmp_path, open_tab):
         prose = re.sub(r"<code>.*?</code>|<.*?>", "\n", findings.inner_html())
         assert not re.findall(r"[a-z]+ [a-z]+", prose), prose
         ui.review("unhealthy-chinese")
+        expect(ui.open("doctor").main.locator(".findings")).to_contain_text("Broker 1 已宕机")
     finally:
         dev.stop()
 

@@ -69,12 +69,6 @@ Fallible<Settings> read_cluster_overrides(cmd::AdminSession& kafka) {
   return overrides;
 }
 
-Settings offline_remedies(const std::vector<admin::OfflinePartition>& partitions) {
-  Settings remedies;
-  for (const admin::Diagnosis& d : admin::diagnose_offline_partitions(partitions)) remedies[d.message] = d.advice;
-  return remedies;
-}
-
 Fallible<KafkaState> handle_query_kafka(AgentSession& session, const QueryKafka& request) {
   KZ_TRY(const auto kafka, connect_to_kafka(session));
   KZ_TRY(const auto cluster, to_outcome("read the metadata", kafka->run(admin::describe_cluster)));
@@ -98,7 +92,7 @@ Fallible<KafkaState> handle_query_kafka(AgentSession& session, const QueryKafka&
   state.offline_count = unhealthy.offline;
   if (state.offline_count > 0) {
     KZ_TRY(const auto offline, to_outcome("read the metadata", kafka->run(admin::find_offline_partitions)));
-    state.offline_remedies = offline_remedies(offline);
+    state.offline_findings = admin::diagnose_offline_partitions(offline);
   }
   const Fallible<Settings> cluster_overrides = request.overrides ? read_cluster_overrides(*kafka) : Settings{};
   for (const client::ClusterNode& node : cluster.nodes) {
@@ -172,7 +166,7 @@ Fallible<IsrRecord> handle_record_isr(AgentSession& session, const RecordIsr& re
 
 // Accepts the loss of the partitions whose logs were all on `new_disks`, and returns the remedies for the other lost
 // ones. A partition is left alone while one of its brokers is down, because that one may have a log.
-admin::AdminResult<Settings> accept_new_disks(cmd::AdminSession& kafka, const std::vector<int32_t>& new_disks) {
+admin::AdminResult<Findings> accept_new_disks(cmd::AdminSession& kafka, const std::vector<int32_t>& new_disks) {
   KZ_TRY(const auto offline, kafka.run(admin::find_offline_partitions));
   std::set<TopicPartition> accepted;
   std::vector<admin::OfflinePartition> others;
@@ -189,7 +183,7 @@ admin::AdminResult<Settings> accept_new_disks(cmd::AdminSession& kafka, const st
     }
   }
   if (!accepted.empty()) KZ_RETURN_IF_ERROR(kafka.run(admin::elect_leaders, {admin::ElectionType::kUnclean, accepted}));
-  return offline_remedies(others);
+  return admin::diagnose_offline_partitions(others);
 }
 
 Fallible<Recovery> handle_check_recovery(AgentSession& session, const CheckBrokerRecovery& request) {

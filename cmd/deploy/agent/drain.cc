@@ -26,7 +26,7 @@ Fallible<admin::RebalancePlan> decommission_plan(cmd::AdminSession& kafka, const
   if (plan.skipped.empty()) return plan;
   KZ_TRY(const auto offline, to_outcome(drain_action(broker), kafka.run(admin::find_offline_partitions)));
   std::string remedy;
-  for (const admin::Diagnosis& d : admin::diagnose_offline_partitions(offline)) remedy += d.advice + ". ";
+  for (const Finding& f : admin::diagnose_offline_partitions(offline)) remedy += f.remedy() + ". ";
   return failure(fmt::format("cannot {}: {} partitions have no leader to copy from, such as {}", drain_action(broker),
                              plan.skipped.size(), plan.skipped.front().partition.text()),
                  remedy + "Then run this command again");

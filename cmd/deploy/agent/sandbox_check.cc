@@ -93,8 +93,7 @@ Fallible<std::string> run_in_unit(const std::string& directives, const std::stri
   return output;
 }
 
-cmd::Finding blocked_path_finding(const LocalServer& server, const Account& account, const std::string& path,
-                                  bool write) {
+Finding blocked_path_finding(const LocalServer& server, const Account& account, const std::string& path, bool write) {
   std::error_code ignored;
   const std::string real = std::filesystem::weakly_canonical(path, ignored);
   // The server's user chooses the names, and the remedy runs as root and ends up in a unit file.
@@ -102,19 +101,16 @@ cmd::Finding blocked_path_finding(const LocalServer& server, const Account& acco
     return escape_controls(name) == name && name.find_first_of("\n\t\"'\\%`") == std::string::npos;
   };
   const auto shown = [&](const std::string& name) { return is_plain(name) ? name : fmt::format("{:?}", name); };
-  cmd::Finding finding{
-      cmd::Level::kProblem, "",
-      fmt::format("the sandbox of the server's unit keeps it from {} {}{}", write ? "writing" : "reading", shown(path),
-                  real == path ? "" : ", which leads to " + shown(real)),
-      "remove the link, or give the directory a name of only letters, digits and punctuation such as _"};
+  Finding finding =
+      Finding::problem("sandbox_blocks_path", "",
+                       {{"write", write}, {"path", shown(path)}, {"real_path", real == path ? "" : shown(real)}});
   if (!is_plain(real)) return finding;
   // Without capabilities, root has only the permissions of the file's mode.
   for (std::filesystem::path part = real; account.uid == 0 && part.has_relative_path(); part = part.parent_path()) {
     struct stat info{};
     const mode_t needed = part != real ? S_IXOTH : write ? S_IWOTH : S_IROTH;
     if (::stat(part.c_str(), &info) != 0 || info.st_uid == 0 || (info.st_mode & needed) != 0) continue;
-    finding.remedy = fmt::format("the server runs as root without root's privileges; on the host, run `{} {}`",
-                                 part == real ? "chown -R root" : "chmod o+x", shell_quote_for_display(part.string()));
+    finding.arguments.insert({{"inaccessible", part.string()}, {"is_parent", part != real}});
     return finding;
   }
   std::string directives;
@@ -124,26 +120,24 @@ cmd::Finding blocked_path_finding(const LocalServer& server, const Account& acco
     directives = " ProtectHome=read-only";
   }
   if (write) directives += " " + shell_quote_for_display("ReadWritePaths=\"-" + real + "\"");
-  finding.remedy = fmt::format(
-      "on the host, run `mkdir -p {0} && printf '%s\\n' '[Service]'{1} >> {0}/paths.conf && systemctl daemon-reload`",
-      unit_path(server) + ".d", directives);
+  finding.arguments.insert({{"drop_in", unit_path(server) + ".d"}, {"directives", directives}});
   return finding;
 }
 
 }  // namespace
 
-Fallible<cmd::Findings> check_sandbox(const LocalServer& server, const Release& release) {
+Fallible<Findings> check_sandbox(const LocalServer& server, const Release& release) {
   constexpr size_t kFindingsMax = 5;
-  cmd::Findings findings;
+  Findings findings;
   if (release.unit.empty() || ::geteuid() != 0 || !systemd_is_running()) return findings;
   if (const Fallible<void> own = check_unit_is_own(server); !own)
-    return cmd::Findings{{cmd::Level::kProblem, "", own.error().what(), own.error().remedy}};
+    return Findings{error_finding(Level::kProblem, "unit_of_other_cluster", "", own.error())};
 
   // A user who has yet to be created will have the permissions of `nobody`.
   Fallible<Account> account = find_account(release.user);
   if (!account) account = find_account("nobody");
   const auto unchecked = [](const Failure& cause) {
-    return cmd::Findings{cmd::unchecked_finding("", "the sandbox of the server's unit: " + cause.what(), cause.remedy)};
+    return Findings{error_finding(Level::kProblem, "sandbox_unchecked", "", cause)};
   };
   if (!account) return unchecked({.message = account.error().what(), .remedy = "create the user " + release.user});
   std::string directives = sandbox_directives(release.unit);

@@ -80,10 +80,10 @@ class Restore {
     for (const auto& [tp, replicas] : snapshot_.replicas()) missing.insert(replicas.begin(), replicas.end());
     for (const HostSpec* host : hosts_with(spec_, Role::kBroker)) missing.erase(host->broker->id);
     if (missing.empty()) return {};
-    const std::string what =
-        fmt::format("the backup has replicas on broker {}, which the file lacks", fmt::join(missing, ", "));
-    if (!has_logs) return failure(what, "give the hosts the broker ids of the backup's cluster.toml");
-    warn(what, "the other brokers take its place. If it has not been removed or lost, add its host to the file first");
+    const Finding finding =
+        Finding::warning("restore_brokers_missing", "", {{"brokers", boost::json::value_from(missing)}});
+    if (!has_logs) return failure(finding.message(), "give the hosts the broker ids of the backup's cluster.toml");
+    frontend_.print_findings({finding});
     return {};
   }
 
@@ -94,7 +94,7 @@ class Restore {
       for (DataDirFacts& dir : host.zookeeper.dirs) dir.has_data = true;
       host.zookeeper.current.reset();  // all members get the same data, so none is stale
     }
-    KZ_TRY(const cmd::Findings findings, run_preflight(deployment_, restored));
+    KZ_TRY(const Findings findings, run_preflight(deployment_, restored));
     return reject_only_problems(frontend_, findings);
   }
 
@@ -122,7 +122,7 @@ class Restore {
 
   Fallible<void> check_file_is_current() const {
     KZ_TRY(const Plan plan, plan_cluster(deployment_, false));
-    return reject_only_problems(frontend_, older_file_findings(spec_, facts_, plan, cmd::Level::kProblem));
+    return reject_only_problems(frontend_, older_file_findings(spec_, facts_, plan, Level::kProblem));
   }
 
   Fallible<void> compare_logs() {
@@ -133,21 +133,16 @@ class Restore {
     KZ_RETURN_IF_ERROR(check_brokers(has_logs));
     KZ_TRY(const LogDifferences differences, reconcile_logs(snapshot_, logs));
     if (!differences.lost.empty()) {
-      warn("no broker has the records of " + partition_sample(differences.lost),
-           "they start empty. If the brokers' disks still exist, mount them first");
+      warn("restore_logs_lost", {{"partitions", partition_sample(differences.lost)}});
     }
     if (!differences.partly_lost.empty()) {
-      warn("some replicas of " + partition_sample(differences.partly_lost) + " have no log",
-           "the best remaining log leads, and lacks records if it was not in sync. If the disks still exist, mount "
-           "them first");
+      warn("restore_replicas_lost", {{"partitions", partition_sample(differences.partly_lost)}});
     }
     if (!differences.newer.empty()) {
-      warn("the backup is older than " + partition_sample(differences.newer),
-           "they keep their records, but set the configuration and the ACLs of a newer topic again");
+      warn("restore_older", {{"partitions", partition_sample(differences.newer)}});
     }
     if (!differences.moved.empty()) {
-      warn("the brokers of " + partition_sample(differences.moved) + " have changed since the backup",
-           "the brokers that have a log become the replicas; check their number afterward");
+      warn("restore_replicas_moved", {{"partitions", partition_sample(differences.moved)}});
     }
     has_records_ = differences.lost.size() < snapshot_.replicas().size();
     return {};
@@ -168,29 +163,24 @@ class Restore {
       return std::ranges::any_of(facts_.hosts.at(host).zookeeper.dirs, &DataDirFacts::has_data);
     });
     if (!is_later || 2 * with_data <= std::ssize(zookeeper_hosts_)) {
-      warn("the latest retention settings may be lost with ZooKeeper's data",
-           "the brokers keep the records that only the backup's settings would delete, and `kz status` then names the "
-           "command that puts the later settings back");
+      warn("restore_retention_lost");
     }
     if (!is_later) return;
     if (const auto kept = snapshot_.keep_retention_of(*current); !kept.empty()) {
-      warn(fmt::format("the retention and cleanup settings of {} stay as they are now", fmt::join(kept, ", ")),
-           "those of the backup could delete records; change them afterward with `kz configs set`");
+      warn("restore_retention_kept", {{"topics", boost::json::value_from(kept)}});
     }
   }
 
   // The first broker to start would lead, whatever its log lacks.
   void prevent_unclean_election() {
     if (const auto changed = snapshot_.disable_unclean_election(); !changed.empty()) {
-      warn(fmt::format("{} becomes false for {}", kUncleanElectionKey, fmt::join(changed, ", ")),
-           "set it again when the replicas are in sync");
+      warn("restore_unclean_disabled", {{"key", kUncleanElectionKey}, {"topics", boost::json::value_from(changed)}});
     }
     const auto enables = [&](const HostSpec* host) {
       return lower(setting_or(broker_settings(*host), kUncleanElectionKey)) == "true";
     };
     if (std::ranges::any_of(hosts_with(spec_, Role::kBroker), enables)) {
-      warn(fmt::format("with {}=true, the first broker to start leads, whatever records it lacks", kUncleanElectionKey),
-           "set it to false in the file for the restore");
+      warn("restore_unclean_enabled", {{"key", kUncleanElectionKey}});
     }
   }
 
@@ -198,8 +188,8 @@ class Restore {
     return release_settings(render_release(spec_, host, Role::kBroker, {}, false));
   }
 
-  void warn(std::string what, std::string remedy) const {
-    frontend_.print_findings({{cmd::Level::kWarning, "", std::move(what), std::move(remedy)}});
+  void warn(const char* code, boost::json::object arguments = {}) const {
+    frontend_.print_findings({Finding::warning(code, "", std::move(arguments))});
   }
 
   // A full disk or a lost connection during this leaves every host's data as it was.

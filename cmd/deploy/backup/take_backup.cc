@@ -23,9 +23,7 @@ Fallible<HostNames> snapshot_sources(const Deployment& deployment, const Cluster
   }
   HostNames hosts = deployment.reachable(Role::kZooKeeper);
   if (hosts.size() < hosts_with(deployment.spec(), Role::kZooKeeper).size()) {
-    deployment.frontend().print_findings(
-        {{cmd::Level::kWarning, "ZooKeeper", "no reachable server leads, so the backup may lack the latest changes",
-          ""}});
+    deployment.frontend().print_findings({Finding::warning("backup_without_leader", "ZooKeeper")});
   }
   std::erase_if(hosts, [&facts](const std::string& host) {
     return std::ranges::none_of(facts.hosts.at(host).zookeeper.dirs, &DataDirFacts::has_data);

@@ -61,7 +61,7 @@ struct Recovery {
   bool done = false;
   int64_t remaining = 0;  // has no unit; the recovery makes progress while this reaches new lows
   std::string summary{};  // what waits for whom
-  Settings lost{};  // the partitions that only an operator can bring back, and how; see KafkaState::offline_remedies
+  Findings lost{};        // the partitions that only an operator can bring back, and how
 };
 BOOST_DESCRIBE_STRUCT(Recovery, (), (done, remaining, summary, lost))
 

@@ -9,6 +9,12 @@
 
 #include "cmd/deploy/model/host_record.h"
 #include "cmd/deploy/model/release.h"
+#include "core/findings/finding.h"
+
+namespace kz {
+BOOST_DESCRIBE_ENUM(Level, kProblem, kWarning, kNote)
+BOOST_DESCRIBE_STRUCT(Finding, (), (level, code, where, arguments))
+}  // namespace kz
 
 namespace kz::deploy {
 
@@ -137,11 +143,11 @@ struct KafkaState {
   int64_t under_replicated_count = 0;
   int64_t offline_count = 0;
   bool has_canary_topic = false;  // see RunCanary
-  Settings offline_remedies{};    // the problems that `kz status` reports about offline partitions, with their remedies
+  Findings offline_findings{};    // the problems that `kz status` reports about offline partitions
 };
 BOOST_DESCRIBE_STRUCT(KafkaState, (),
                       (cluster_id, controller, brokers, down_brokers, partition_count, under_replicated_count,
-                       offline_count, has_canary_topic, offline_remedies))
+                       offline_count, has_canary_topic, offline_findings))
 
 // A kz binary on the operator's machine.
 struct Binary {

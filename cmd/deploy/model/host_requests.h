@@ -4,17 +4,9 @@
 #include <string>
 #include <vector>
 
-#include "cmd/checks/finding.h"
 #include "cmd/deploy/model/agent.h"
 #include "cmd/deploy/model/facts.h"
-
-namespace kz {
-BOOST_DESCRIBE_ENUM(Level, kProblem, kWarning, kNote)
-}  // namespace kz
-
-namespace kz::cmd {
-BOOST_DESCRIBE_STRUCT(Finding, (), (level, where, what, remedy))
-}  // namespace kz::cmd
+#include "core/findings/finding.h"
 
 namespace kz::deploy {
 
@@ -100,7 +92,7 @@ BOOST_DESCRIBE_STRUCT(StageRelease, (), (release))
 // staged, and nothing is left behind.
 struct CheckSandbox {
   static constexpr const char* kName = "check-sandbox";
-  using Response = cmd::Findings;
+  using Response = Findings;
   Release release{};
 };
 BOOST_DESCRIBE_STRUCT(CheckSandbox, (), (release))

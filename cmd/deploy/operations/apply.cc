@@ -26,9 +26,7 @@ namespace {
 // The brokers have recovered by then, so a canary that fails for this long will not succeed later.
 constexpr int64_t kCanaryTimeoutMs = 60'000;
 
-void append_findings(cmd::Findings& findings, cmd::Findings more) {
-  std::ranges::move(more, std::back_inserter(findings));
-}
+void append_findings(Findings& findings, Findings more) { std::ranges::move(more, std::back_inserter(findings)); }
 
 Plan direct_plan(const ClusterSpec& spec, const ClusterFacts& facts, bool overwrite_edits) {
   return plan_changes(spec, facts, wanted_releases(spec, facts), overwrite_edits);
@@ -94,13 +92,12 @@ bool may_leave_out_hosts(const Deployment& deployment, const ClusterFacts& facts
 
 // Removes the findings about missing log directories that a broker can do without. They must not stop `apply`, and
 // roll_brokers() prints them as warnings.
-void drop_offline_dir_findings(const Deployment& deployment, const ClusterFacts& facts, cmd::Findings& findings) {
+void drop_offline_dir_findings(const Deployment& deployment, const ClusterFacts& facts, Findings& findings) {
   for (const std::string& name : deployment.reachable(Role::kBroker)) {
     const HostFacts& host = facts.hosts.at(name);
     if (!serves_without_missing_data(deployment.host(name), host.broker.current, host)) continue;
-    for (const cmd::Finding& missing : missing_data_findings(deployment.host(name), Role::kBroker, host)) {
-      std::erase_if(findings,
-                    [&](const cmd::Finding& each) { return each.where == missing.where && each.what == missing.what; });
+    for (const Finding& missing : missing_data_findings(deployment.host(name), Role::kBroker, host)) {
+      std::erase(findings, missing);
     }
   }
 }
@@ -155,7 +152,7 @@ Fallible<void> uninstall_returned_hosts(Deployment& deployment, const ApplyOptio
     if (found == facts.hosts.end()) break;
     const std::string name = found->first;
 
-    cmd::Findings edits;
+    Findings edits;
     for (const Role role : kRoles) check_unit_is_unedited({name, role}, facts, edits);
     if (!options.run.overwrite_edits) KZ_RETURN_IF_ERROR(reject_problems(deployment.frontend(), edits));
     if (!options.run.confirmed) {
@@ -207,33 +204,30 @@ Plan wanted_plan(const ClusterSpec& spec, const ClusterFacts& facts, bool overwr
     // The planner rejects changing several voters at once, so the findings are those of the first step.
     Plan first = direct_plan(*step, facts, overwrite_edits);
     plan.findings = std::move(first.findings);
-    plan.findings.push_back({cmd::Level::kNote, "ZooKeeper",
-                             "the voters change one at a time, each with a rolling restart of the ensemble", ""});
+    plan.findings.push_back(Finding::note("voters_change_in_steps", "ZooKeeper"));
   }
   return plan;
 }
 
-Fallible<cmd::Findings> check_cluster(Deployment& deployment) {
-  cmd::Findings findings;
+Fallible<Findings> check_cluster(Deployment& deployment) {
+  Findings findings;
   for (const auto& entry : deployment.unreachable()) {
-    findings.push_back({cmd::Level::kProblem, "", entry.second.what(), entry.second.remedy});
+    findings.push_back(error_finding(Level::kProblem, "host_unreachable", "", entry.second));
   }
 
   KZ_TRY(ClusterFacts facts, gather_facts_and_binaries(deployment));
-  KZ_TRY(cmd::Findings preflight, run_preflight(deployment, facts));
+  KZ_TRY(Findings preflight, run_preflight(deployment, facts));
   append_findings(findings, std::move(preflight));
   // No running broker responds, and gather_facts() has printed the cause. Only `check` reports this. `apply` goes on,
   // because its change may be the repair.
   if (!facts.kafka && !running_hosts(deployment.spec(), facts, Role::kBroker).empty()) {
-    findings.push_back(cmd::unchecked_finding("cluster " + deployment.spec().name,
-                                              "its id and its dynamic settings: no running broker responds",
-                                              "see `kz deploy status` and `kz deploy logs`"));
+    findings.push_back(Finding::problem("cluster_unchecked", "cluster " + deployment.spec().name));
   }
 
   if (!deployment.unreachable().empty()) return findings;
   KZ_TRY(Plan plan, complete_plan(deployment, facts, false));
   append_findings(findings, std::move(plan.findings));
-  KZ_TRY(cmd::Findings blocked, sandbox_findings(deployment, plan));
+  KZ_TRY(Findings blocked, sandbox_findings(deployment, plan));
   append_findings(findings, std::move(blocked));
   return findings;
 }
@@ -242,12 +236,12 @@ Fallible<Plan> plan_cluster(Deployment& deployment, bool overwrite_edits) {
   KZ_TRY(const ClusterFacts facts, gather_facts_and_binaries(deployment));
   if (!may_leave_out_hosts(deployment, facts)) KZ_RETURN_IF_ERROR(deployment.require_all_hosts());
   KZ_TRY(Plan plan, complete_plan(deployment, facts, overwrite_edits));
-  append_findings(plan.findings, older_file_findings(deployment.spec(), facts, plan, cmd::Level::kWarning));
-  append_findings(plan.findings, security_loss_findings(deployment.spec(), facts, plan, cmd::Level::kWarning));
+  append_findings(plan.findings, older_file_findings(deployment.spec(), facts, plan, Level::kWarning));
+  append_findings(plan.findings, security_loss_findings(deployment.spec(), facts, plan, Level::kWarning));
   append_findings(plan.findings, check_spec(deployment.spec()));
   append_findings(plan.findings, check_hosts(deployment.spec(), facts));
   for (const auto& entry : deployment.unreachable()) {
-    plan.findings.push_back({cmd::Level::kProblem, "", entry.second.what(), "`apply` leaves this host out"});
+    plan.findings.push_back(Finding::problem("host_left_out", "", {{"error", entry.second.what()}}));
   }
   return plan;
 }
@@ -271,18 +265,17 @@ Fallible<ApplyResult> apply_cluster(Deployment& deployment, const ApplyOptions& 
 
   // Check the hosts and the plan, and ask the operator. Without changes, the preflight is skipped: its test connections
   // would show up in the logs of a cluster that is meant to stay untouched.
-  KZ_TRY(cmd::Findings findings, result.changed ? run_preflight(deployment, facts) : check_hosts(spec, facts));
+  KZ_TRY(Findings findings, result.changed ? run_preflight(deployment, facts) : check_hosts(spec, facts));
   for (const ServerName& server : ServerFilter{}.servers(spec)) {
     const std::string label = server_label(server.host, server.role);
-    if (is_other(server.host))
-      std::erase_if(findings, [&](const cmd::Finding& finding) { return finding.where == label; });
+    if (is_other(server.host)) std::erase_if(findings, [&](const Finding& finding) { return finding.where == label; });
   }
   drop_offline_dir_findings(deployment, facts, findings);
   KZ_RETURN_IF_ERROR(reject_problems(frontend, findings));
   // An outdated copy of cluster.toml would undo later changes or bring removed hosts back. confirm_plan() fails on
   // these findings. `new_host`, which `replace` sets, may have the name of a removed host, but not its server ids.
   if (!options.run.accept_older_file) {
-    append_findings(plan.findings, older_file_findings(spec, facts, plan, cmd::Level::kProblem, options.new_host));
+    append_findings(plan.findings, older_file_findings(spec, facts, plan, Level::kProblem, options.new_host));
   }
   KZ_RETURN_IF_ERROR(check_restarts_without_hosts(deployment, facts, plan));
   KZ_RETURN_IF_ERROR(confirm_plan(deployment, facts, plan, options.run));

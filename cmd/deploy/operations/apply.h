@@ -14,7 +14,7 @@ namespace kz::deploy {
 Plan wanted_plan(const ClusterSpec& spec, const ClusterFacts& facts, bool overwrite_edits);
 
 // Returns the findings of all checks, including a problem for each unreachable host. Changes nothing.
-Fallible<cmd::Findings> check_cluster(Deployment& deployment);
+Fallible<Findings> check_cluster(Deployment& deployment);
 
 // Returns what apply_cluster() would do. The findings include the checks that need no connections between the hosts.
 // Changes nothing.

@@ -29,7 +29,7 @@ class BrokerRoll {
       KZ_RETURN_IF_ERROR(restart(host));
     }
     if (lost_.empty()) return {};
-    return failure(lost_.begin()->first, lost_.begin()->second + ". Then run this command again");
+    return failure(lost_[0].message(), lost_[0].remedy() + ". Then run this command again");
   }
 
  private:
@@ -64,8 +64,8 @@ class BrokerRoll {
     KZ_TRY(const bool registered, await_registration(host));
     if (!registered) return failure(roll_.name(host) + " has exited");
     if (!recovered_.insert(host).second) return {};
-    cmd::Findings findings = missing_data_findings(deployment_.host(host), Role::kBroker, roll_.facts.hosts.at(host));
-    for (cmd::Finding& finding : findings) finding.level = cmd::Level::kWarning;
+    Findings findings = missing_data_findings(deployment_.host(host), Role::kBroker, roll_.facts.hosts.at(host));
+    for (Finding& finding : findings) finding.level = Level::kWarning;
     frontend_.print_findings(findings);
     return {};
   }
@@ -211,7 +211,7 @@ class BrokerRoll {
   Frontend& frontend_;
   std::set<std::string> recovered_;  // the hosts whose broker this run has seen recovered
   std::set<std::string> started_;    // those whose broker it has started or restarted; only they get leadership back
-  Settings lost_;                    // see Recovery::lost
+  Findings lost_;                    // see Recovery::lost
 };
 
 }  // namespace

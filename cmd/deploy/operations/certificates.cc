@@ -91,9 +91,7 @@ Fallible<CertificatePlan> plan_live_certificates(Deployment& deployment, const C
     if (!old || std::ranges::count(old->names, certificate_names(deployment.host(issue.host)).front()) > 0) continue;
     KZ_TRY(const HostFacts host, deployment.call(issue.host, GatherFacts{.resolve_names = false}));
     if (!host.broker.running() && !host.zookeeper.running()) continue;
-    plan.findings.push_back({cmd::Level::kProblem, issue.host,
-                             "in a secure cluster, address cannot change while the host's servers are running",
-                             "restore the old address, or run `kz deploy stop` and then `kz deploy apply`"});
+    plan.findings.push_back(Finding::problem("secure_address_changes", issue.host));
   }
   return plan;
 }

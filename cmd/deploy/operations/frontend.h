@@ -3,8 +3,8 @@
 #include <cstdint>
 #include <string>
 
-#include "cmd/checks/finding.h"
 #include "core/base/failure.h"
+#include "core/findings/finding.h"
 
 namespace kz::deploy {
 
@@ -27,7 +27,7 @@ class Frontend {
   virtual void completed(const std::string& line) = 0;
   // Prints lines as they are, such as a plan. The last line break is optional.
   virtual void print(const std::string& text) = 0;
-  virtual void print_findings(const cmd::Findings& findings) = 0;
+  virtual void print_findings(const Findings& findings) = 0;
   // Asks a question such as "Restart 3 servers?". Fails if the operator declines, or cannot be asked and gave no --yes.
   // If `required_reply` is not empty, the operator must type it instead of "yes".
   virtual Fallible<void> confirm(const std::string& question, const std::string& required_reply) = 0;

@@ -360,7 +360,7 @@ Fallible<void> destroy_cluster(Deployment& deployment, const std::string& lock_o
          lock_and_gather_facts(deployment, lock_owner, options.stall_timeout_ms, !options.kill));
   const ServerFilter selection{.except = dead};
   KZ_RETURN_IF_ERROR(check_destroy(spec, facts, selection, delete_data));
-  cmd::Findings edits;
+  Findings edits;
   for (const ServerName& server : selection.servers(spec)) check_unit_is_unedited(server, facts, edits);
   if (!options.overwrite_edits) KZ_RETURN_IF_ERROR(reject_problems(frontend, edits));
 

@@ -105,8 +105,7 @@ Fallible<void> claim_data_dirs(const Deployment& deployment, const ClusterFacts&
       if (claimed) continue;
       if (staged || claimed.error().code == Errc::kUnreachable) return std::unexpected(claimed.error());
       // A full disk must not block the start of a release that needs no owner file, or changes to other servers.
-      deployment.frontend().print_findings(
-          {{cmd::Level::kWarning, "", claimed.error().what(), claimed.error().remedy}});
+      deployment.frontend().print_findings({error_finding(Level::kWarning, "record_failed", "", claimed.error())});
     }
   }
   return {};

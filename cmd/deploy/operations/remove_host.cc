@@ -118,7 +118,7 @@ class HostRemoval {
 
     ClusterFacts facts = facts_;
     if (reachable_) facts.hosts.at(host_.name).returned = false;
-    cmd::Findings findings;
+    Findings findings;
     check_membership(deployment_.spec(), facts, findings);
     KZ_RETURN_IF_ERROR(reject_only_problems(frontend_, findings));
 
@@ -192,7 +192,7 @@ class HostRemoval {
   }
 
   // The removal starts none of the other servers, so a serving ensemble must not need the votes of stopped ones.
-  void check_stopped_voters(cmd::Findings& out) const {
+  void check_stopped_voters(Findings& out) const {
     HostNames stopped;
     size_t voter_count = 0;
     for (const HostSpec* host : hosts_with(remaining_, Role::kZooKeeper)) {
@@ -203,22 +203,18 @@ class HostRemoval {
     if (stopped.empty()) return;
 
     if (zookeeper_leader(facts_.zookeeper) && 2 * stopped.size() >= voter_count) {
-      out.push_back(
-          {cmd::Level::kProblem, "ZooKeeper", "the running servers are no quorum without " + host_.name,
-           fmt::format("run `kz deploy start --role zookeeper --host {}` first, or remove a broken server first",
-                       fmt::join(stopped, ","))});
+      out.push_back(Finding::problem("no_quorum_without_host", "ZooKeeper",
+                                     {{"host", host_.name}, {"stopped", join(stopped, ",")}}));
     } else {
-      out.push_back({cmd::Level::kWarning, servers_text(remaining_, stopped, Role::kZooKeeper),
-                     "a stopped server keeps the old ensemble in its configuration",
-                     "start it with `kz deploy apply` after the removal"});
+      out.push_back(Finding::warning("stopped_voter_outdated", servers_text(remaining_, stopped, Role::kZooKeeper)));
     }
   }
 
   // Prints what the removal will do, fails if it is not safe, and asks the operator. No server has been changed yet.
   Fallible<void> confirm() {
     if (!reachable_) {
-      frontend_.print_findings({{cmd::Level::kWarning, "", deployment_.unreachable().at(host_.name).what(),
-                                 "its servers cannot be uninstalled; if the host returns, stop them"}});
+      frontend_.print_findings({Finding::warning("removed_host_unreachable", "",
+                                                 {{"error", deployment_.unreachable().at(host_.name).what()}})});
     }
 
     if (removes(Role::kBroker)) {
@@ -404,9 +400,9 @@ Fallible<void> require_other_hosts(const Deployment& deployment, const std::stri
   return {};
 }
 
-cmd::Findings leaving_host_findings(const ClusterSpec& spec, const ClusterFacts& facts, const RemoveOptions& options) {
+Findings leaving_host_findings(const ClusterSpec& spec, const ClusterFacts& facts, const RemoveOptions& options) {
   const HostSpec& host = *host_named(spec, options.host);
-  cmd::Findings findings;
+  Findings findings;
   for (const ServerName& server : ServerFilter{.hosts = {host.name}, .role = options.role}.servers(spec)) {
     if (!options.run.overwrite_edits) check_unit_is_unedited(server, facts, findings);
   }
@@ -418,11 +414,8 @@ cmd::Findings leaving_host_findings(const ClusterSpec& spec, const ClusterFacts&
     for (const int32_t id : facts.kafka->down_brokers) {
       const auto has_id = [id](const HostSpec* other) { return other->broker->id == id; };
       if (std::ranges::any_of(hosts_with(spec, Role::kBroker), has_id)) continue;
-      findings.push_back(
-          {cmd::Level::kProblem, fmt::format("broker {}", id),
-           "it is down and has replicas, but no host in cluster.toml has this broker-id",
-           fmt::format("if it ran on {0}, set broker-id = {1} there; otherwise run `kz decommission {1}`", host.name,
-                       id)});
+      findings.push_back(Finding::problem("down_broker_unidentified", fmt::format("broker {}", id),
+                                          {{"host", host.name}, {"broker", id}}));
     }
   }
   return findings;

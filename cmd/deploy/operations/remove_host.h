@@ -23,7 +23,7 @@ struct RemoveOptions {
 Fallible<void> require_other_hosts(const Deployment& deployment, const std::string& leaving);
 
 // Reports what would make the removal hit another server than the installed one, or delete an edited unit.
-cmd::Findings leaving_host_findings(const ClusterSpec& spec, const ClusterFacts& facts, const RemoveOptions& options);
+Findings leaving_host_findings(const ClusterSpec& spec, const ClusterFacts& facts, const RemoveOptions& options);
 
 // Locks the hosts. Leaves the leaving host out if nothing runs on it and a disk of it is dead, so that it is removed
 // like a host that is down instead of having to be repaired first.

@@ -58,7 +58,7 @@ Fallible<void> record_members(const Deployment& deployment, const ClusterFacts& 
 // Fails if the data of a server in the plan is missing. A broker that started in an empty mount point would begin its
 // partitions again at offset 0.
 Fallible<void> require_data(const Deployment& deployment, const ClusterFacts& facts, const Plan& plan) {
-  cmd::Findings findings;
+  Findings findings;
   for (const ServerChange& change : plan.changes) {
     const auto& [host, role] = change.server;
     const HostFacts& found = facts.hosts.at(host);
@@ -75,8 +75,7 @@ int64_t count_changes(const Plan& plan, ChangeKind kind) {
 }
 
 // A failed read is only a warning, because ZooKeeper may require a login that only the brokers have.
-void check_stored_overrides(const Deployment& deployment, const ClusterFacts& facts, const Plan& plan,
-                            cmd::Findings& out) {
+void check_stored_overrides(const Deployment& deployment, const ClusterFacts& facts, const Plan& plan, Findings& out) {
   for (const ServerChange& change : plan.changes) {
     if (change.server.role != Role::kBroker || !needs_staging(change)) continue;
     const HostSpec& host = deployment.host(change.server.host);
@@ -85,9 +84,8 @@ void check_stored_overrides(const Deployment& deployment, const ClusterFacts& fa
 
     const Fallible<BrokerState> stored = deployment.call_kafka(ReadStoredOverrides{host.broker->id});
     if (!stored) {
-      out.push_back({cmd::Level::kWarning, server_label(host.name, Role::kBroker),
-                     "could not check the dynamic settings of its id: " + stored.error().what(),
-                     stored.error().remedy});
+      out.push_back(Finding::warning("dynamic_settings_unchecked", server_label(host.name, Role::kBroker),
+                                     {{"error", stored.error().what()}, {"remedy", stored.error().remedy}}));
       break;
     }
     check_overrides(deployment.spec(), facts, host, change.target, *stored, out);
@@ -102,15 +100,14 @@ void add_stored_overrides(const Deployment& deployment, const ClusterFacts& fact
 
 Fallible<void> check_outages(Deployment& deployment, const ClusterFacts& facts, const Plan& plan,
                              const RunOptions& options) {
-  cmd::Findings outages;
-  const cmd::Level level = options.accept_outage ? cmd::Level::kWarning : cmd::Level::kProblem;
+  Findings outages;
+  const Level level = options.accept_outage ? Level::kWarning : Level::kProblem;
 
   // `kz deploy replace` sets accept_quorum_loss if the ZooKeeper host that it replaces cannot be reached. The ensemble
   // is then a voter short until the others have restarted, and that verb has already told the operator.
   if (const std::string server = zookeeper_outage(deployment.spec(), facts, plan);
       !server.empty() && !options.accept_quorum_loss) {
-    outages.push_back({level, server, "ZooKeeper has no quorum while this server restarts",
-                       "an ensemble needs three running voters to restart without an outage"});
+    outages.push_back(Finding::of(level, "restart_loses_quorum", server));
   }
 
   // Only partitions that a restart interrupts by design count here. The roll waits for those that are merely lagging.
@@ -123,10 +120,9 @@ Fallible<void> check_outages(Deployment& deployment, const ClusterFacts& facts, 
     if (!verdict && verdict.error().code == Errc::kUnavailable) break;  // each restart checks again
     KZ_RETURN_IF_ERROR(verdict);
     if (verdict->outage_count == 0) continue;
-    outages.push_back({level, server_text(deployment.spec(), change.server),
-                       fmt::format("its restart interrupts {}:{}", count_text(verdict->outage_count, "partition"),
-                                   partition_lines(verdict->outages, verdict->outage_count)),
-                       "`kz rebalance` can raise their replication factor"});
+    outages.push_back(Finding::of(
+        level, "restart_interrupts", server_text(deployment.spec(), change.server),
+        {{"count", verdict->outage_count}, {"details", partition_lines(verdict->outages, verdict->outage_count)}}));
   }
 
   deployment.frontend().print_findings(outages);
@@ -134,19 +130,19 @@ Fallible<void> check_outages(Deployment& deployment, const ClusterFacts& facts, 
   return failure("stopped because the restarts would cause an outage", "add --accept-outage to restart anyway");
 }
 
-Fallible<cmd::Findings> sandbox_findings(const Deployment& deployment, const Plan& plan) {
-  std::map<std::string, cmd::Findings> by_host;
+Fallible<Findings> sandbox_findings(const Deployment& deployment, const Plan& plan) {
+  std::map<std::string, Findings> by_host;
   for (const std::string& host : deployment.reachable()) by_host[host];
   KZ_RETURN_IF_ERROR(deployment.for_each(deployment.reachable(), [&](const HostSpec& host) -> Fallible<void> {
     for (const ServerChange& change : plan.changes) {
       if (change.server.host != host.name || change.target.unit.empty()) continue;
-      KZ_TRY(cmd::Findings found, deployment.call(host.name, CheckSandbox{change.target}));
-      for (cmd::Finding& finding : found) finding.where = server_label(host.name, change.server.role);
+      KZ_TRY(Findings found, deployment.call(host.name, CheckSandbox{change.target}));
+      for (Finding& finding : found) finding.where = server_label(host.name, change.server.role);
       std::ranges::move(found, std::back_inserter(by_host.at(host.name)));
     }
     return {};
   }));
-  cmd::Findings findings;
+  Findings findings;
   for (auto& entry : by_host) std::ranges::move(entry.second, std::back_inserter(findings));
   return findings;
 }
@@ -168,7 +164,7 @@ Fallible<void> stage_plan(Deployment& deployment, const ClusterFacts& facts, con
       deployment.for_each(hosts, [&](const HostSpec& host) { return stage_host(deployment, facts, plan, host.name); }));
 
   // The sandbox is checked after the staging, which creates the user and the directories of a new host.
-  KZ_TRY(const cmd::Findings blocked, sandbox_findings(deployment, plan));
+  KZ_TRY(const Findings blocked, sandbox_findings(deployment, plan));
   KZ_RETURN_IF_ERROR(reject_only_problems(frontend, blocked));
   KZ_RETURN_IF_ERROR(record_members(deployment, facts));
   frontend.completed(
@@ -194,7 +190,7 @@ Fallible<void> run_plan(Deployment& deployment, const ClusterFacts& facts, const
     if (role == Role::kZooKeeper) {
       // The plan has these warnings already if ZooKeeper was serving when it was made.
       const auto reject = zookeeper_leader(facts.zookeeper) ? reject_only_problems : reject_problems;
-      cmd::Findings findings;
+      Findings findings;
       check_stored_overrides(deployment, facts, plan, findings);
       KZ_RETURN_IF_ERROR(reject(deployment.frontend(), findings));
     }
@@ -208,7 +204,7 @@ Fallible<void> confirm_plan(Deployment& deployment, const ClusterFacts& facts, c
   Frontend& frontend = deployment.frontend();
   if (!plan.empty()) frontend.print(plan_text(plan));
   KZ_RETURN_IF_ERROR(reject_problems(frontend, plan.findings));
-  const cmd::Level insecure = options.accept_insecure ? cmd::Level::kWarning : cmd::Level::kProblem;
+  const Level insecure = options.accept_insecure ? Level::kWarning : Level::kProblem;
   KZ_RETURN_IF_ERROR(reject_problems(frontend, security_loss_findings(deployment.spec(), facts, plan, insecure)));
   KZ_RETURN_IF_ERROR(require_data(deployment, facts, plan));
   KZ_RETURN_IF_ERROR(check_outages(deployment, facts, plan, options));

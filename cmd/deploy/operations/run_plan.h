@@ -55,7 +55,7 @@ Fallible<void> check_outages(Deployment& deployment, const ClusterFacts& facts, 
 void add_stored_overrides(const Deployment& deployment, const ClusterFacts& facts, Plan& plan);
 
 // Runs CheckSandbox for each server that the plan starts with a new release.
-Fallible<cmd::Findings> sandbox_findings(const Deployment& deployment, const Plan& plan);
+Fallible<Findings> sandbox_findings(const Deployment& deployment, const Plan& plan);
 
 // Installs the binaries and stages the releases of the plan on all hosts. run_plan() begins with this.
 Fallible<void> stage_plan(Deployment& deployment, const ClusterFacts& facts, const Plan& plan);

@@ -98,7 +98,7 @@ Fallible<void> add_certificate_status(Deployment& deployment, DeploymentStatus& 
   return {};
 }
 
-void add_data_findings(const ClusterSpec& spec, const ServerName& server, const HostFacts& facts, cmd::Findings& out) {
+void add_data_findings(const ClusterSpec& spec, const ServerName& server, const HostFacts& facts, Findings& out) {
   const HostSpec& host = *host_named(spec, server.host);
   std::ranges::move(missing_data_findings(host, server.role, facts), std::back_inserter(out));
   const std::optional<Release>& current = facts.server(server.role).current;
@@ -106,16 +106,15 @@ void add_data_findings(const ClusterSpec& spec, const ServerName& server, const 
   const std::string file = owner_file_name(spec.name);
   const bool needed = current->unit.contains(file);
   for (const std::string& dir : unclaimed_data_dirs(host, *current, facts)) {
-    out.push_back({needed ? cmd::Level::kProblem : cmd::Level::kWarning, server_label(host.name, server.role),
-                   fmt::format("{} lacks the file {}, so {}", dir, file,
-                               needed ? "the unit does not use it after a reboot" : "another cluster can take it over"),
-                   "run `kz deploy apply`"});
+    out.push_back(Finding::of(needed ? Level::kProblem : Level::kWarning, "owner_file_missing",
+                              server_label(host.name, server.role),
+                              {{"path", dir}, {"file", file}, {"needed", needed}}));
   }
 }
 
 // Reports the hosts that were removed while they were down, and whose ports accept connections again. The first host
 // that has something to try makes the connections. It is only asked to try the addresses in its own record.
-Fallible<void> add_returned_hosts(const Deployment& deployment, const ClusterFacts& facts, cmd::Findings& out) {
+Fallible<void> add_returned_hosts(const Deployment& deployment, const ClusterFacts& facts, Findings& out) {
   // A removed host is watched for 30 days; kCertificateDayMs is simply one day. Its entry has ports only if it was
   // unreachable at the removal, so that its servers could not be uninstalled.
   constexpr int64_t kWatchedForMs = 30 * kCertificateDayMs;
@@ -140,12 +139,9 @@ Fallible<void> add_returned_hosts(const Deployment& deployment, const ClusterFac
     KZ_TRY(const std::vector<ConnectionFacts> connections, deployment.call(name, request));
     for (const ConnectionFacts& connection : connections) {
       // An empty error means that the port accepted the connection. Each host is reported once.
-      if (!connection.error.empty() || std::ranges::count(out, connection.to, &cmd::Finding::where) > 0) continue;
-      out.push_back({cmd::Level::kProblem, connection.to,
-                     "the host was removed from the cluster, but it is back and its servers are running",
-                     fmt::format("stop them permanently; with systemd, run this there: `systemctl disable --now "
-                                 "kz-{0}-{1}-broker kz-{0}-{1}-zookeeper`",
-                                 deployment.spec().name, connection.to)});
+      if (!connection.error.empty() || std::ranges::count(out, connection.to, &Finding::where) > 0) continue;
+      out.push_back(Finding::problem("removed_host_running", connection.to,
+                                     {{"cluster", deployment.spec().name}, {"host", connection.to}}));
     }
     break;
   }
@@ -164,11 +160,10 @@ Fallible<DeploymentStatus> query_status(Deployment& deployment) {
   DeploymentStatus status{.kafka = facts.kafka};
 
   for (const auto& entry : deployment.unreachable()) {
-    status.findings.push_back({cmd::Level::kProblem, "", entry.second.what(), entry.second.remedy});
+    status.findings.push_back(error_finding(Level::kProblem, "host_unreachable", "", entry.second));
   }
   // `facts.kafka` is empty if no broker responds. Otherwise it has what `kz status` reports about offline partitions.
-  for (const auto& [problem, remedy] : facts.kafka ? facts.kafka->offline_remedies : Settings())
-    status.findings.push_back({cmd::Level::kProblem, "", problem, remedy});
+  if (facts.kafka) std::ranges::copy(facts.kafka->offline_findings, std::back_inserter(status.findings));
   KZ_RETURN_IF_ERROR(add_certificate_status(deployment, status));
   KZ_RETURN_IF_ERROR(add_returned_hosts(deployment, facts, status.findings));
 
@@ -180,7 +175,7 @@ Fallible<DeploymentStatus> query_status(Deployment& deployment) {
     std::ranges::copy(plan->findings, std::back_inserter(status.findings));
     status.unfinished = unfinished_revision(deployment.spec(), facts, *plan);
   } else if (deployment.unreachable().empty()) {
-    status.findings.push_back({cmd::Level::kWarning, "", plan.error().what(), plan.error().remedy});
+    status.findings.push_back(error_finding(Level::kWarning, "drift_unknown", "", plan.error()));
   }
 
   for (const ServerName& server : ServerFilter{}.servers(deployment.spec())) {

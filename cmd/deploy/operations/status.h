@@ -27,7 +27,7 @@ struct DeploymentStatus {
   std::optional<int64_t> certificate_days_left{};  // of the host certificate that expires first; negative if it has
   std::string lock_owner{};                        // empty unless another operator is changing the cluster
   std::string unfinished{};  // the verb that would finish an interrupted run: "apply", "restart", "rollback" or empty
-  cmd::Findings findings{};  // unreachable hosts, and what would prevent `apply`
+  Findings findings{};       // unreachable hosts, and what would prevent `apply`
 
   bool healthy() const;  // all servers are running, no partition is offline, and no finding is a problem
 };

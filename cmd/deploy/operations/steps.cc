@@ -189,9 +189,9 @@ Failure with_server_output(Failure cause, const std::string& server, const std::
   for (const auto line : std::views::split(lines, '\n')) {
     cause.append("\n  | " + escape_controls(std::string_view(line.begin(), line.end())));
   }
-  for (const cmd::Finding& finding : cmd::known_errors_in(lines, "")) {
-    if (finding.level != cmd::Level::kProblem) continue;
-    append_separated(cause.remedy, "\n", finding.what + ": " + finding.remedy);
+  for (const Finding& finding : cmd::known_errors_in(lines, "")) {
+    if (finding.level != Level::kProblem) continue;
+    append_separated(cause.remedy, "\n", finding.message() + ": " + finding.remedy());
   }
   return cause;
 }

@@ -34,7 +34,7 @@ Fallible<void> add_kafka_state(const Deployment& deployment, ClusterFacts& facts
   } else if (kafka.error().code == Errc::kUnreachable) {
     return std::unexpected(kafka.error());
   } else {
-    deployment.frontend().print_findings({{cmd::Level::kWarning, "", kafka.error().what(), kafka.error().remedy}});
+    deployment.frontend().print_findings({error_finding(Level::kWarning, "kafka_unavailable", "", kafka.error())});
   }
   return {};
 }
@@ -150,27 +150,27 @@ Fallible<void> select_binaries(const Deployment& deployment, ClusterFacts& facts
   return {};
 }
 
-Fallible<cmd::Findings> run_preflight(Deployment& deployment, ClusterFacts& facts) {
+Fallible<Findings> run_preflight(Deployment& deployment, ClusterFacts& facts) {
   deployment.frontend().progress("checking the connections between the hosts");
   KZ_RETURN_IF_ERROR(listen_on_all_ports(deployment, facts));
   KZ_TRY(facts.connections, try_connections(deployment));
   KZ_RETURN_IF_ERROR(deployment.call_all(deployment.reachable(), Listen{}));
-  cmd::Findings findings = check_spec(deployment.spec());
+  Findings findings = check_spec(deployment.spec());
   std::ranges::move(check_hosts(deployment.spec(), facts), std::back_inserter(findings));
   return findings;
 }
 
-bool has_problem(const cmd::Findings& findings) {
-  return std::ranges::count(findings, cmd::Level::kProblem, &cmd::Finding::level) > 0;
+bool has_problem(const Findings& findings) {
+  return std::ranges::count(findings, Level::kProblem, &Finding::level) > 0;
 }
 
-Fallible<void> reject_only_problems(Frontend& frontend, const cmd::Findings& findings) {
+Fallible<void> reject_only_problems(Frontend& frontend, const Findings& findings) {
   return has_problem(findings) ? reject_problems(frontend, findings) : Fallible<void>();
 }
 
-Fallible<void> reject_problems(Frontend& frontend, const cmd::Findings& findings) {
+Fallible<void> reject_problems(Frontend& frontend, const Findings& findings) {
   frontend.print_findings(findings);
-  const int64_t problems = std::ranges::count(findings, cmd::Level::kProblem, &cmd::Finding::level);
+  const int64_t problems = std::ranges::count(findings, Level::kProblem, &Finding::level);
   if (problems == 0) return {};
   return failure(fmt::format("stopped because of {}", count_text(problems, "problem")));
 }

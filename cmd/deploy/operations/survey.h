@@ -23,13 +23,13 @@ Fallible<void> select_binaries(const Deployment& deployment, ClusterFacts& facts
 
 // Tries the connections between all hosts, fills in ClusterFacts::connections, and returns the findings of all checks
 // of planning/preflight.h.
-Fallible<cmd::Findings> run_preflight(Deployment& deployment, ClusterFacts& facts);
+Fallible<Findings> run_preflight(Deployment& deployment, ClusterFacts& facts);
 
-bool has_problem(const cmd::Findings& findings);
+bool has_problem(const Findings& findings);
 // Prints the findings. Fails if one of them is a problem.
-Fallible<void> reject_problems(Frontend& frontend, const cmd::Findings& findings);
+Fallible<void> reject_problems(Frontend& frontend, const Findings& findings);
 // The same, but prints nothing unless there is a problem.
-Fallible<void> reject_only_problems(Frontend& frontend, const cmd::Findings& findings);
+Fallible<void> reject_only_problems(Frontend& frontend, const Findings& findings);
 
 // The start of every operation that changes servers. Locks the connected hosts, and waits for the steps that a killed
 // run has left running, which an operation that kills the servers need not do. Fails if they belong to another cluster.

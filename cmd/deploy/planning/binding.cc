@@ -8,6 +8,7 @@
 
 #include "cmd/deploy/planning/render.h"
 #include "cmd/deploy/planning/topology.h"
+#include "core/text/join.h"
 
 namespace kz::deploy {
 namespace {
@@ -57,33 +58,26 @@ bool binds_all_interfaces(const ClusterSpec& spec, const HostSpec& host, Role ro
          std::ranges::any_of(spec.hosts, [&](const HostSpec& other) { return has_kept_all_interfaces(other, facts); });
 }
 
-void check_binding(const HostSpec& host, const Release& target, const ClusterFacts& facts, cmd::Findings& out) {
+void check_binding(const HostSpec& host, const Release& target, const ClusterFacts& facts, Findings& out) {
   const HostFacts& found = facts.hosts.at(host.name);
   const std::vector<std::string> ips = ips_on(found, host.address);
   if (is_loopback(host.address) || ips.empty()) return;  // the preflight checks report a name that does not resolve
-  const std::string why = ips[0] == host.address
-                              ? host.address + " is not an address of the host"
-                              : fmt::format("{} resolves to {} on the host", host.address, fmt::join(ips, " and "));
-  const auto add_once = [&](cmd::Level level, std::string what, std::string remedy) {
-    const auto is_same = [&](const cmd::Finding& each) { return each.where == host.name && each.what == what; };
-    if (std::ranges::none_of(out, is_same)) out.push_back({level, host.name, std::move(what), std::move(remedy)});
+  const auto add = [&](Level level, const char* code, bool bindable) {
+    add_once(out, Finding::of(level, code, host.name,
+                              {{"host", host.name},
+                               {"address", host.address},
+                               {"ips", ips[0] == host.address ? "" : join(ips, " and ")},
+                               {"bindable", bindable}}));
   };
 
   if (const std::string bound = bound_address(target); !bound.empty()) {
     if (bound != host.address || !bindable_ip(host, found).empty()) return;
-    return add_once(cmd::Level::kProblem, "its servers cannot bind only its address, because " + why,
-                    "correct address or /etc/hosts, or set all-interfaces = true");
+    return add(Level::kProblem, "address_not_bindable", false);
   }
   const std::optional<Release>& installed = found.server(target.role).current;
   if (host.all_interfaces.has_value() || (installed && bound_address(*installed).empty())) return;
-  if (address_is_enough(host, facts)) {
-    return add_once(cmd::Level::kNote, "its servers bind all interfaces, like those that are installed",
-                    "to bind only the address, set all-interfaces = false");
-  }
-  add_once(cmd::Level::kNote,
-           "its servers bind all interfaces, because " +
-               (bindable_ip(host, found).empty() ? why : host.address + " resolves differently on other hosts"),
-           "to bind only one, set address to its IP address");
+  add(Level::kNote, address_is_enough(host, facts) ? "all_interfaces_kept" : "all_interfaces_needed",
+      !bindable_ip(host, found).empty());
 }
 
 }  // namespace kz::deploy

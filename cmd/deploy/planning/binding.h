@@ -1,7 +1,7 @@
 // Decides whether a server binds only its host's address or all interfaces. Pure functions.
 #pragma once
-#include "cmd/checks/finding.h"
 #include "cmd/deploy/model/facts.h"
+#include "core/findings/finding.h"
 
 namespace kz::deploy {
 
@@ -11,6 +11,6 @@ bool binds_all_interfaces(const ClusterSpec& spec, const HostSpec& host, Role ro
 
 // For a server that is about to start with `target`: notes that it begins to bind all interfaces without being asked
 // to, or reports that it cannot bind the address.
-void check_binding(const HostSpec& host, const Release& target, const ClusterFacts& facts, cmd::Findings& out);
+void check_binding(const HostSpec& host, const Release& target, const ClusterFacts& facts, Findings& out);
 
 }  // namespace kz::deploy

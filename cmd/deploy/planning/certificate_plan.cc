@@ -17,8 +17,6 @@ namespace kz::deploy {
 namespace {
 
 constexpr int64_t kRenewalWindowMs = 30 * kCertificateDayMs;
-constexpr const char* kRotateRemedy = "run `kz deploy certs rotate-ca`";
-
 const Authority* authority_named(const std::vector<Authority>& authorities, const std::string& name) {
   const auto found = std::ranges::find(authorities, name, &Authority::name);
   return found == authorities.end() ? nullptr : &*found;
@@ -65,8 +63,8 @@ class CertificatePlanner {
     return options_.goal == CertificateGoal::kRotate || options_.goal == CertificateGoal::kPrepareRotation;
   }
 
-  void add_finding(cmd::Level level, std::string what, std::string remedy) {
-    plan_.findings.push_back({level, "certificates", std::move(what), std::move(remedy)});
+  void add_finding(Level level, const char* code, boost::json::object arguments = {}) {
+    plan_.findings.push_back(Finding::of(level, code, "certificates", std::move(arguments)));
   }
 
   // Only `apply` sets up a new host, because its user and directories may not exist yet.
@@ -96,9 +94,7 @@ class CertificatePlanner {
       if (const Authority* authority = find_pinned(sha256)) plan_.trusted.push_back(*authority);
     }
     if (plan_.trusted.empty()) {
-      add_finding(cmd::Level::kProblem, "no reachable host has the CA in ca-sha256",
-                  "use the latest cluster.toml; for a new CA, which no client trusts yet, "
-                  "delete that key");
+      add_finding(Level::kProblem, "pinned_ca_missing");
       return false;
     }
     for (const std::string& name : plan_.hosts) {
@@ -106,10 +102,7 @@ class CertificatePlanner {
         if (std::ranges::count(plan_.trusted, authority) > 0) continue;
         plan_.unlisted.insert(authority.name);
         if (options_.goal != CertificateGoal::kMaintain) continue;
-        add_finding(cmd::Level::kProblem,
-                    fmt::format("{} trusts the CA \"{}\", which is not in ca-sha256", name, authority.name),
-                    "use the latest cluster.toml. If this is the latest, the host has missed a rotation or is "
-                    "compromised; `kz deploy certs renew` restores its trust store");
+        add_finding(Level::kProblem, "ca_unlisted", {{"host", name}, {"ca", authority.name}});
       }
     }
     return true;
@@ -127,8 +120,7 @@ class CertificatePlanner {
         continue;
       }
       plan_.trusted.clear();
-      add_finding(cmd::Level::kProblem, fmt::format("{} and {} trust different CAs", first, name),
-                  "set ca-sha256 in cluster.toml to the SHA-256 fingerprint of the CA that your clients trust");
+      add_finding(Level::kProblem, "cas_differ", {{"first", first}, {"second", name}});
       return false;
     }
     // A first run may have been killed right after it created the CA.
@@ -146,8 +138,7 @@ class CertificatePlanner {
       });
       // A host that only claims to have the key must not become the keeper of the next one.
       if (holders.size() < 2 || (rotating() && !options_.hosts.empty())) continue;
-      add_finding(cmd::Level::kProblem, join(holders, " and ") + " each claim to have the key of the CA",
-                  "run `kz deploy certs rotate-ca --host HOST` with a host that you trust");
+      add_finding(Level::kProblem, "ca_key_ambiguous", {{"hosts", join(holders, " and ")}});
     }
     return true;
   }
@@ -156,8 +147,7 @@ class CertificatePlanner {
   bool check_authority_exists() {
     const auto has_certificate = [this](const std::string& name) { return facts_.at(name).certificate.has_value(); };
     if (!plan_.trusted.empty() || std::ranges::none_of(plan_.hosts, has_certificate)) return true;
-    add_finding(cmd::Level::kProblem, "no host has the CA that issued the certificates",
-                "delete INSTALL-DIR/tls on the hosts whose files are outdated, then run `kz deploy apply`");
+    add_finding(Level::kProblem, "issuing_ca_missing");
     return false;
   }
 
@@ -200,7 +190,7 @@ class CertificatePlanner {
 
   void choose_new_issuer() {
     if (plan_.trusted.empty()) {
-      return add_finding(cmd::Level::kProblem, "the cluster has no CA yet", "run `kz deploy apply`");
+      return add_finding(Level::kProblem, "no_ca");
     }
     const Authority& newest = plan_.trusted.back();
     const std::string holder = key_holder(newest);
@@ -214,8 +204,7 @@ class CertificatePlanner {
       plan_.new_generation = newest.generation + 1;
     }
     if (std::ranges::find(plan_.hosts, plan_.issuer_host) == plan_.hosts.end()) {
-      add_finding(cmd::Level::kProblem, plan_.issuer_host + " cannot keep the new CA because it is not installed",
-                  "choose another host with --host");
+      add_finding(Level::kProblem, "ca_host_not_installed", {{"host", plan_.issuer_host}});
     }
   }
 
@@ -257,22 +246,20 @@ class CertificatePlanner {
     if (plan_.new_generation) return;
     if (plan_.trusted.empty()) {
       if (options_.goal == CertificateGoal::kRenew) {
-        add_finding(cmd::Level::kProblem, "the cluster has no CA yet", "run `kz deploy apply`");
+        add_finding(Level::kProblem, "no_ca");
       }
       return;
     }
-    const cmd::Level if_needed = plan_.issues.empty() ? cmd::Level::kWarning : cmd::Level::kProblem;
+    const Level if_needed = plan_.issues.empty() ? Level::kWarning : Level::kProblem;
     const Authority* const issuer = authority_named(plan_.trusted, plan_.issuer);
     if (issuer == nullptr) {
-      add_finding(if_needed, "no reachable host has the key of the CA, so no certificate can be issued",
-                  std::string("if the CA's host is lost, ") + kRotateRemedy + " with --except HOST");
+      add_finding(if_needed, "ca_key_missing");
     } else if (issuer->not_after_ms - now_ms_ < 3 * kRenewalWindowMs) {
-      add_finding(issuer->not_after_ms <= now_ms_ ? if_needed : cmd::Level::kWarning,
-                  "the CA " + expiry_text(issuer->not_after_ms, now_ms_), kRotateRemedy);
+      add_finding(issuer->not_after_ms <= now_ms_ ? if_needed : Level::kWarning, "ca_expires",
+                  {{"days", days_left(issuer->not_after_ms, now_ms_)}, {"expired", issuer->not_after_ms < now_ms_}});
     }
     if (plan_.trusted.size() > 1) {
-      add_finding(cmd::Level::kWarning, "a rotation of the CA is not finished, so the old CA is still trusted",
-                  kRotateRemedy);
+      add_finding(Level::kWarning, "rotation_unfinished");
     }
   }
 
@@ -305,14 +292,14 @@ std::vector<std::string> certificate_steps(const CertificatePlan& plan) {
   return steps;
 }
 
-cmd::Findings due_certificate_findings(const CertificatePlan& plan, const ClusterCertificates& facts) {
-  cmd::Findings findings;
+Findings due_certificate_findings(const CertificatePlan& plan, const ClusterCertificates& facts) {
+  Findings findings;
   for (const CertificateIssue& issue : plan.issues) {
     const CertificateFacts& files = facts.at(issue.host);
     if (!files.certificate) continue;
     const bool expired = files.certificate->not_after_ms <= files.clock_ms;
-    findings.push_back({expired ? cmd::Level::kProblem : cmd::Level::kWarning, issue.host,
-                        "the certificate must be renewed: " + issue.reason, "run `kz deploy certs renew`"});
+    findings.push_back(Finding::of(expired ? Level::kProblem : Level::kWarning, "renewal_due", issue.host,
+                                   {{"reason", issue.reason}}));
   }
   return findings;
 }

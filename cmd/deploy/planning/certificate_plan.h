@@ -11,8 +11,8 @@
 #include <vector>
 
 #include <set>
-#include "cmd/checks/finding.h"
 #include "cmd/deploy/model/certificate_requests.h"
+#include "core/findings/finding.h"
 
 namespace kz::deploy {
 
@@ -49,7 +49,7 @@ struct CertificatePlan {
   std::vector<CertificateIssue> issues{};
   bool drop_old = false;             // finally trust only the issuer
   std::set<std::string> unlisted{};  // the CAs that some host trusts although they are not in the file
-  cmd::Findings findings{};          // a problem prevents the run
+  Findings findings{};               // a problem prevents the run
 
   bool empty() const { return !new_generation && trust_changes.empty() && issues.empty() && !drop_old; }
 };
@@ -62,7 +62,7 @@ CertificatePlan plan_certificates(const ClusterSpec& spec, const ClusterCertific
 std::vector<std::string> certificate_steps(const CertificatePlan& plan);
 
 // Reports the existing certificates that a plan of kMaintain would replace.
-cmd::Findings due_certificate_findings(const CertificatePlan& plan, const ClusterCertificates& facts);
+Findings due_certificate_findings(const CertificatePlan& plan, const ClusterCertificates& facts);
 
 // The DNS names and IP addresses that the host's certificate must have, in the form of HostCertificate::names.
 std::vector<std::string> certificate_names(const HostSpec& host);

@@ -1,7 +1,6 @@
 #include "cmd/deploy/planning/change_checks.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>
@@ -13,6 +12,7 @@
 #include "cmd/deploy/planning/render.h"
 #include "cmd/deploy/planning/secure_settings.h"
 #include "cmd/deploy/planning/topology.h"
+#include "core/text/join.h"
 #include "core/text/text.h"
 #include "core/zk/config/quorum_config.h"
 
@@ -24,19 +24,15 @@ bool has_server_id(const ClusterSpec& spec, Role role, const std::string& id) {
                              [&](const HostSpec* host) { return std::to_string(server_id(*host, role)) == id; });
 }
 
-void check_unlisted_brokers(const ClusterSpec& spec, const KafkaState& kafka, cmd::Findings& out) {
+void check_unlisted_brokers(const ClusterSpec& spec, const KafkaState& kafka, Findings& out) {
   for (const BrokerState& broker : kafka.brokers) {
     if (has_server_id(spec, Role::kBroker, std::to_string(broker.id))) continue;
     out.push_back(
-        {cmd::Level::kProblem, fmt::format("broker {}", broker.id),
-         fmt::format("it is registered at {}, but no host in cluster.toml has this broker-id", broker.address),
-         "add its host to the file; to take it out of the cluster, then run `kz deploy remove HOST`"});
+        Finding::problem("broker_unlisted", fmt::format("broker {}", broker.id), {{"address", broker.address}}));
   }
   for (const int32_t id : kafka.down_brokers) {
     if (has_server_id(spec, Role::kBroker, std::to_string(id))) continue;
-    out.push_back({cmd::Level::kWarning, fmt::format("broker {}", id),
-                   "it has replicas, but it is down and no host in cluster.toml has this broker-id",
-                   fmt::format("give a host this id, or move the replicas with `kz decommission {}`", id)});
+    out.push_back(Finding::warning("down_broker_unlisted", fmt::format("broker {}", id), {{"broker", id}}));
   }
 }
 
@@ -52,20 +48,16 @@ std::set<std::string> voter_ids(const HostSpec& host, const Settings& zoo_cfg) {
 
 // During a rolling restart, both ensembles exist. Their majorities surely overlap only if they differ by one voter.
 void check_ensemble_change(const ClusterSpec& spec, const HostSpec& host, const Settings& installed,
-                           const Settings& wanted, cmd::Findings& out) {
+                           const Settings& wanted, Findings& out) {
   const std::set<std::string> before = voter_ids(host, installed), after = voter_ids(host, wanted);
   std::vector<std::string> changed;
   std::ranges::set_symmetric_difference(before, after, std::back_inserter(changed));
   if (changed.size() > 1) {
-    const std::string what = fmt::format("changing the voters from {} to {} in one step could elect two leaders",
-                                         fmt::join(before, ","), fmt::join(after, ","));
-    if (std::ranges::find(out, what, &cmd::Finding::what) != out.end()) return;
-    out.push_back({cmd::Level::kProblem, "ZooKeeper", what,
-                   "add one ZooKeeper server at a time, with `kz deploy apply` after each; an id cannot be changed"});
+    add_once(out, Finding::problem("voters_change_at_once", "ZooKeeper",
+                                   {{"before", join(before, ",")}, {"after", join(after, ",")}}));
   } else if (changed.size() == 1 && after.contains(changed[0]) && !has_server_id(spec, Role::kZooKeeper, changed[0])) {
-    out.push_back({cmd::Level::kProblem, server_label(host.name, Role::kZooKeeper),
-                   fmt::format("the release has the voter {}, which was removed from the cluster", changed[0]),
-                   "add that server to cluster.toml and run `kz deploy apply`"});
+    out.push_back(
+        Finding::problem("voter_removed", server_label(host.name, Role::kZooKeeper), {{"voter", changed[0]}}));
   }
 }
 
@@ -77,7 +69,7 @@ zk::QuorumConfig ensemble_in(const Settings& zoo_cfg) {
 
 // A server connects to the ports that its own file lists. The first one to restart could therefore not rejoin the
 // others, and the second restart would end the quorum.
-void check_peer_port_change(const Settings& started, const Settings& wanted, cmd::Findings& out) {
+void check_peer_port_change(const Settings& started, const Settings& wanted, Findings& out) {
   const zk::QuorumConfig before = ensemble_in(started), after = ensemble_in(wanted);
   std::vector<std::string> changes;
   size_t common_count = 0;
@@ -90,13 +82,7 @@ void check_peer_port_change(const Settings& started, const Settings& wanted, cmd
     if (from.election.port != to.election.port) changes.push_back(fmt::format("election-port of server {}", id));
   }
   if (changes.empty() || common_count == 1) return;
-  const std::string what = fmt::format(
-      "{} cannot change in a rolling restart, because servers with the old and the new ports may not form a quorum",
-      fmt::join(changes, ", "));
-  if (std::ranges::find(out, what, &cmd::Finding::what) != out.end()) return;
-  out.push_back({cmd::Level::kProblem, "ZooKeeper", what,
-                 "stop the whole ensemble with `kz deploy stop --role zookeeper --accept-outage`, and then run `apply` "
-                 "or `rollback` again; the brokers keep running, but cannot change leaders in between"});
+  add_once(out, Finding::problem("peer_port_changes", "ZooKeeper", {{"ports", boost::json::value_from(changes)}}));
 }
 
 std::string chroot_in(const Settings& settings) {
@@ -104,44 +90,32 @@ std::string chroot_in(const Settings& settings) {
   return connect.substr(std::min(connect.find('/'), connect.size()));
 }
 
-void check_broker_identity(const HostSpec& host, const Settings& installed, const Settings& wanted,
-                           cmd::Findings& out) {
+void check_broker_identity(const HostSpec& host, const Settings& installed, const Settings& wanted, Findings& out) {
   const std::string where = server_label(host.name, Role::kBroker);
   if (const auto id = setting_value(installed, "broker.id"); id && id != setting_value(wanted, "broker.id")) {
-    out.push_back(
-        {cmd::Level::kProblem, where, fmt::format("broker-id cannot change from {} to {}", *id, host.broker->id),
-         fmt::format("set broker-id = {}; for another id, then run `kz deploy remove {}` and add the host again", *id,
-                     host.name)});
+    out.push_back(Finding::problem("broker_id_changes", where,
+                                   {{"before", *id}, {"after", host.broker->id}, {"host", host.name}}));
   }
   const std::vector<std::string> dirs = comma_list(setting_value(wanted, "log.dirs").value_or(""));
   for (const std::string& dir : comma_list(setting_value(installed, "log.dirs").value_or(""))) {
     if (std::ranges::find(dirs, dir) != dirs.end()) continue;
-    out.push_back(
-        {cmd::Level::kProblem, where,
-         fmt::format("the log directory {} cannot be removed, because the broker would lose its replicas", dir),
-         fmt::format("keep it in log-dirs, or run `kz deploy remove {}` and add the host again", host.name)});
+    out.push_back(Finding::problem("log_dir_removed", where, {{"path", dir}, {"host", host.name}}));
   }
   if (chroot_in(installed) != chroot_in(wanted)) {
-    out.push_back({cmd::Level::kProblem, where,
-                   fmt::format("zookeeper-chroot cannot change from \"{}\" to \"{}\", because the cluster's metadata "
-                               "is stored there",
-                               chroot_in(installed), chroot_in(wanted)),
-                   "restore the old value"});
+    out.push_back(
+        Finding::problem("chroot_changes", where, {{"before", chroot_in(installed)}, {"after", chroot_in(wanted)}}));
   }
 }
 
-void check_zookeeper_identity(const HostSpec& host, const Settings& installed, const Settings& wanted,
-                              cmd::Findings& out) {
+void check_zookeeper_identity(const HostSpec& host, const Settings& installed, const Settings& wanted, Findings& out) {
   for (const char* key : {"dataDir", "dataLogDir"}) {
     const auto dir_in = [&](const Settings& settings) {
       return setting_value(settings, key).value_or(setting_value(settings, "dataDir").value_or(""));
     };
     if (dir_in(installed) == dir_in(wanted)) continue;
-    out.push_back(
-        {cmd::Level::kProblem, server_label(host.name, Role::kZooKeeper),
-         fmt::format("{} cannot change from {} to {}, because the server would lose its data", key, dir_in(installed),
-                     dir_in(wanted)),
-         fmt::format("restore the old value, or run `kz deploy remove {}` and add the host again", host.name)});
+    out.push_back(Finding::problem(
+        "zookeeper_dir_changes", server_label(host.name, Role::kZooKeeper),
+        {{"key", key}, {"before", dir_in(installed)}, {"after", dir_in(wanted)}, {"host", host.name}}));
     return;
   }
 }
@@ -161,17 +135,14 @@ bool has_spec_ports(const ClusterSpec& spec, const HostSpec& host, const Release
 
 // A server on another port looks as if it were down, so nothing would protect its quorum or its partitions.
 void check_port_change(const ClusterSpec& spec, const HostSpec& host, const ServerFacts& server, const Release& target,
-                       cmd::Findings& out) {
+                       Findings& out) {
   const std::string where = server_label(host.name, target.role);
   const char* const keys = target.role == Role::kBroker ? "port or internal-port" : "zookeeper-port";
   if (!has_spec_ports(spec, host, target)) {
-    out.push_back({cmd::Level::kProblem, where, fmt::format("a rollback cannot change {}", keys),
-                   "restore the old port in cluster.toml, stop the server, and run `kz deploy apply`"});
+    out.push_back(Finding::problem("rollback_changes_port", where, {{"keys", keys}}));
   } else if (server.running() && !has_spec_ports(spec, host, *server.started)) {
-    out.push_back({cmd::Level::kProblem, where, fmt::format("{} cannot change while the server is running", keys),
-                   fmt::format("change one host at a time, and run `kz deploy stop --host {} --role {}` before "
-                               "`kz deploy apply`; or stop the whole cluster",
-                               host.name, role_name(target.role))});
+    out.push_back(Finding::problem("port_changes", where,
+                                   {{"keys", keys}, {"host", host.name}, {"role", role_name(target.role)}}));
   }
 }
 
@@ -243,7 +214,7 @@ std::vector<ZooKeeperChange> zookeeper_changes(const ClusterSpec& spec, const Cl
 
 void check_zookeeper_addresses(const ClusterSpec& spec, const ClusterFacts& facts,
                                const std::map<ServerName, Release>& targets, const std::string& leaving,
-                               cmd::Findings& out) {
+                               Findings& out) {
   const std::vector<ZooKeeperChange> changes = zookeeper_changes(spec, facts, targets, leaving);
   std::vector<std::string> moving;
   for (const auto& [host, before, after] : changes) {
@@ -256,14 +227,8 @@ void check_zookeeper_addresses(const ClusterSpec& spec, const ClusterFacts& fact
     if (!facts.hosts.contains(name)) {
       // Its broker may be running and may have missed earlier changes, so any address can be the last that it knows.
       if (name == leaving || moving.empty()) continue;
-      out.push_back(
-          {cmd::Level::kProblem, "ZooKeeper",
-           fmt::format("no client address can change while {} is unreachable, because its broker "
-                       "may be running and know no other",
-                       name),
-           fmt::format("bring the host back. If it is lost, give ZooKeeper on {} its installed address and port "
-                       "in cluster.toml, run `kz deploy remove {}`, and make the change after that",
-                       fmt::join(moving, " and on "), name)});
+      out.push_back(Finding::problem("address_changes_without_host", "ZooKeeper",
+                                     {{"host", name}, {"moving", join(moving, " and on ")}}));
       continue;
     }
 
@@ -279,25 +244,13 @@ void check_zookeeper_addresses(const ClusterSpec& spec, const ClusterFacts& fact
 
   if (stranded.empty()) return;
   out.push_back(
-      {cmd::Level::kProblem, "ZooKeeper",
-       fmt::format(
-           "no address that the running broker on {} knows would work again, so acknowledged records could be lost",
-           fmt::join(stranded, " and on ")),
-       leaving.empty()
-           ? "run `kz deploy stop`, and then this command again. In an ensemble of several servers, you "
-             "can instead change one at a time, with `kz deploy apply` after each"
-           : fmt::format(
-                 "with the new ZooKeeper server in cluster.toml, run `kz deploy apply --accept-outage`, and then "
-                 "`kz deploy remove {} --accept-outage`",
-                 leaving)});
+      Finding::problem("brokers_stranded", "ZooKeeper", {{"hosts", join(stranded, " and on ")}, {"leaving", leaving}}));
 }
 
-void check_membership(const ClusterSpec& spec, const ClusterFacts& facts, cmd::Findings& out) {
+void check_membership(const ClusterSpec& spec, const ClusterFacts& facts, Findings& out) {
   if (facts.kafka && !spec.cluster_id.empty() && facts.kafka->cluster_id != spec.cluster_id) {
-    out.push_back({cmd::Level::kProblem, "cluster " + spec.name,
-                   fmt::format("the brokers belong to cluster {}, but cluster.toml has cluster-id = \"{}\"",
-                               facts.kafka->cluster_id, spec.cluster_id),
-                   "check that this is the right file, and that its hosts are the right machines"});
+    out.push_back(Finding::problem("other_cluster_id", "cluster " + spec.name,
+                                   {{"found", facts.kafka->cluster_id}, {"expected", spec.cluster_id}}));
     return;
   }
   std::set<std::string> unlisted;
@@ -312,20 +265,17 @@ void check_membership(const ClusterSpec& spec, const ClusterFacts& facts, cmd::F
     for (const Role role : kRoles) {
       const ServerFacts& server = host.server(role);
       if (listed == nullptr || listed->has(role) || (!server.current && !server.running())) continue;
-      out.push_back({cmd::Level::kProblem, server_label(name, role),
-                     fmt::format("the server is installed, but the host has no {}-id in cluster.toml", role_name(role)),
-                     fmt::format("restore the key; to remove the server, then run `kz deploy remove {} --role {}`",
-                                 name, role_name(role))});
+      out.push_back(
+          Finding::problem("role_unlisted", server_label(name, role), {{"role", role_name(role)}, {"host", name}}));
     }
   }
   for (const std::string& name : unlisted) {
-    out.push_back({cmd::Level::kProblem, name, "the host belongs to the cluster, but is missing from cluster.toml",
-                   fmt::format("restore its table; to remove the host, then run `kz deploy remove {}`", name)});
+    out.push_back(Finding::problem("host_unlisted", name, {{"host", name}}));
   }
   if (facts.kafka) check_unlisted_brokers(spec, *facts.kafka, out);
 }
 
-void check_installed_ids(const HostSpec& host, const HostFacts& facts, cmd::Findings& out) {
+void check_installed_ids(const HostSpec& host, const HostFacts& facts, Findings& out) {
   for (const Role role : kRoles) {
     const ServerFacts& server = facts.server(role);
     if (!host.has(role) || !server.current) continue;
@@ -333,21 +283,19 @@ void check_installed_ids(const HostSpec& host, const HostFacts& facts, cmd::Find
     if (id.empty() && !server.dirs.empty() && server.dirs.front().stored_id)
       id = std::to_string(*server.dirs.front().stored_id);
     if (id.empty() || id == std::to_string(server_id(host, role))) continue;
-    out.push_back({cmd::Level::kProblem, server_label(host.name, role),
-                   fmt::format("the server has the id {}, but cluster.toml has {}", id, server_id(host, role)),
-                   fmt::format("set {}-id = {}", role_name(role), id)});
+    out.push_back(Finding::problem("server_id_differs", server_label(host.name, role),
+                                   {{"found", id}, {"expected", server_id(host, role)}, {"role", role_name(role)}}));
   }
 }
 
 void check_target(const ClusterSpec& spec, const HostSpec& host, const ServerFacts& server, const Release& target,
-                  cmd::Findings& out) {
+                  Findings& out) {
   if (!server.current) return;
   const Release& current = *server.current;
   const std::string unit = unit_name(spec.name, host, target.role);
   if (!current.unit.empty() && !current.unit.contains("=" + unit.substr(0, unit.rfind('.')) + "\n")) {
-    out.push_back({cmd::Level::kProblem, server_label(host.name, target.role),
-                   fmt::format("the server in {} was installed under another cluster or host name", host.install_dir),
-                   "restore the old name, or give another cluster its own install-dir"});
+    out.push_back(Finding::problem("installed_under_other_name", server_label(host.name, target.role),
+                                   {{"path", host.install_dir}}));
   }
   check_secure_change(spec, host, server, target, out);
   check_port_change(spec, host, server, target, out);

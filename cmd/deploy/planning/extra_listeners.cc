@@ -118,15 +118,11 @@ void append_extra_listeners(const HostSpec& host, Settings& settings) {
   }
 }
 
-void check_extra_listeners(const ClusterSpec& spec, cmd::Findings& out) {
+void check_extra_listeners(const ClusterSpec& spec, Findings& out) {
   for (const HostSpec* host : hosts_with(spec, Role::kBroker)) {
-    const auto report = [&](const std::string& what, const std::string& remedy) {
-      if (std::ranges::count(out, what, &cmd::Finding::what) == 0)
-        out.push_back({cmd::Level::kProblem, host->name, what, remedy});
-    };
     if (has_own_listeners(*host)) {
       if (const auto valid = check_own_listeners(spec, *host); !valid)
-        report(valid.error().what(), valid.error().remedy);
+        add_once(out, error_finding(Level::kProblem, "own_listeners_invalid", host->name, valid.error()));
       continue;
     }
     if (std::ranges::none_of(host->broker->settings,
@@ -134,13 +130,13 @@ void check_extra_listeners(const ClusterSpec& spec, cmd::Findings& out) {
       continue;
     const auto listeners = parse_extra_listeners(*host);
     if (!listeners) {
-      report(listeners.error().text(), "list only the additional listeners, such as listeners = \"EXTERNAL://:9094\"");
+      add_once(out, Finding::problem("extra_listeners_invalid", host->name, {{"error", listeners.error().text()}}));
     } else if (spec.secure) {
       for (const ExtraListener& listener : *listeners) {
         if (listener.bound.security_protocol == "SASL_SSL") continue;
-        report(fmt::format("the listener {} uses {}, but secure = true requires SASL_SSL", listener.bound.listener,
-                           listener.bound.security_protocol),
-               "change it in listener.security.protocol.map");
+        add_once(out, Finding::problem(
+                          "listener_insecure", host->name,
+                          {{"listener", listener.bound.listener}, {"protocol", listener.bound.security_protocol}}));
       }
     }
   }

@@ -5,9 +5,9 @@
 #include <string_view>
 #include <vector>
 
-#include "cmd/checks/finding.h"
 #include "cmd/deploy/model/spec.h"
 #include "core/base/failure.h"
+#include "core/findings/finding.h"
 #include "core/kafka/endpoint.h"
 
 namespace kz::deploy {
@@ -35,6 +35,6 @@ std::vector<ExtraListener> extra_listeners(const HostSpec& host);
 void append_extra_listeners(const HostSpec& host, Settings& settings);
 
 // Reports invalid keys, and the listeners that would bypass `secure`.
-void check_extra_listeners(const ClusterSpec& spec, cmd::Findings& out);
+void check_extra_listeners(const ClusterSpec& spec, Findings& out);
 
 }  // namespace kz::deploy

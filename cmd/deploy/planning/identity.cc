@@ -156,10 +156,7 @@ bool has_returned(const std::string& host, const ClusterFacts& facts) {
   });
 }
 
-cmd::Finding returned_host_finding(const std::string& host) {
-  return {cmd::Level::kProblem, host, "the host was removed from the cluster, but still has its earlier installation",
-          "run `kz deploy apply`, which uninstalls it and then adds the host as a new one"};
-}
+Finding returned_host_finding(const std::string& host) { return Finding::problem("host_returned", host); }
 
 void add_revision(HostRecord& record, const ClusterSpec& spec) {
   const std::string fingerprint = spec_fingerprint(spec);
@@ -190,20 +187,16 @@ HostRecord record_after_apply(const ClusterSpec& spec, const HostSpec& host, con
   return record;
 }
 
-cmd::Findings older_file_findings(const ClusterSpec& spec, const ClusterFacts& facts, const Plan& plan,
-                                  cmd::Level level, const std::string& new_host) {
-  constexpr const char* kRemedy = "use the latest cluster.toml; to go back on purpose, add --accept-older-file";
-  cmd::Findings out;
+Findings older_file_findings(const ClusterSpec& spec, const ClusterFacts& facts, const Plan& plan, Level level,
+                             const std::string& new_host) {
+  Findings out;
   if (plan.changes.empty()) return out;
   const std::string fingerprint = spec_fingerprint(spec);
   for (const auto& [name, host] : facts.hosts) {
     const std::vector<std::string>& revisions = host.record.revisions;
     const auto later = revisions.end() - std::ranges::find(revisions, fingerprint) - 1;
     if (later <= 0) continue;
-    out.push_back({level, "cluster " + spec.name,
-                   fmt::format("this file is outdated: it is {} behind the last one that {} has seen",
-                               later == 1 ? "one version" : fmt::format("{} versions", later), name),
-                   kRemedy});
+    out.push_back(Finding::of(level, "file_outdated", "cluster " + spec.name, {{"versions", later}, {"host", name}}));
     break;
   }
   const std::vector<RemovedHost> removed = removed_hosts(facts);
@@ -218,17 +211,13 @@ cmd::Findings older_file_findings(const ClusterSpec& spec, const ClusterFacts& f
       });
     });
     if (entry == removed.end()) continue;
-    out.push_back({level, host.name,
-                   entry->name == host.name
-                       ? "the host was removed from the cluster, and this file would install it again"
-                       : "it has the id of " + entry->name + ", which was removed while it was down and may return",
-                   kRemedy});
+    out.push_back(Finding::of(level, "removed_host_listed", host.name,
+                              {{"same_name", entry->name == host.name}, {"removed", entry->name}}));
   }
   return out;
 }
 
-cmd::Findings security_loss_findings(const ClusterSpec& spec, const ClusterFacts& facts, const Plan& plan,
-                                     cmd::Level level) {
+Findings security_loss_findings(const ClusterSpec& spec, const ClusterFacts& facts, const Plan& plan, Level level) {
   std::set<std::string> keys;
   for (const ServerChange& change : plan.changes) {
     for (const Difference& difference : change.differences) {
@@ -239,8 +228,7 @@ cmd::Findings security_loss_findings(const ClusterSpec& spec, const ClusterFacts
       std::ranges::any_of(facts.hosts, [](const auto& entry) { return entry.second.record.secure; });
   if (was_secure && !spec.secure && !plan.changes.empty()) keys = {"secure"};
   if (keys.empty()) return {};
-  return {{level, "cluster " + spec.name, "the change of " + join(keys, ", ") + " weakens the cluster's security",
-           "restore the setting; to lose this protection on purpose, add --accept-insecure"}};
+  return {Finding::of(level, "security_weakened", "cluster " + spec.name, {{"keys", boost::json::value_from(keys)}})};
 }
 
 std::vector<std::string> release_data_dirs(const Release& release) {
@@ -269,15 +257,12 @@ std::vector<std::string> missing_data_dirs(const HostSpec& host, Role role, cons
   return missing;
 }
 
-cmd::Findings missing_data_findings(const HostSpec& host, Role role, const HostFacts& facts) {
-  cmd::Findings out;
+Findings missing_data_findings(const HostSpec& host, Role role, const HostFacts& facts) {
+  Findings out;
   if (facts.new_disk) return out;
   for (const std::string& dir : missing_data_dirs(host, role, facts)) {
-    out.push_back({cmd::Level::kProblem, server_label(host.name, role),
-                   "the server has run here, but its data in " + dir + " is missing",
-                   fmt::format("mount the disk. If the disk is new, run `kz deploy apply --new-disk {}`, or add that "
-                               "option to `restore`; partitions without another replica then start empty",
-                               host.name)});
+    out.push_back(
+        Finding::problem("data_missing", server_label(host.name, role), {{"path", dir}, {"host", host.name}}));
   }
   return out;
 }

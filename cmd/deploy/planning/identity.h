@@ -4,10 +4,10 @@
 #include <string>
 #include <vector>
 
-#include "cmd/checks/finding.h"
 #include "cmd/deploy/model/facts.h"
 #include "cmd/deploy/planning/plan.h"
 #include "core/base/failure.h"
+#include "core/findings/finding.h"
 
 namespace kz::deploy {
 
@@ -38,21 +38,20 @@ std::vector<RemovedHost> removed_hosts(const ClusterFacts& facts);
 // Whether the host was removed from the cluster, and still has the servers or the record from before that.
 bool has_returned(const std::string& host, const ClusterFacts& facts);
 // The problem to report for such a host.
-cmd::Finding returned_host_finding(const std::string& host);
+Finding returned_host_finding(const std::string& host);
 
 // Reports that a later file has been applied, and the removed hosts that the plan would bring back. The operator has
 // asked for `new_host` by name, so only its ids are checked.
-cmd::Findings older_file_findings(const ClusterSpec& spec, const ClusterFacts& facts, const Plan& plan,
-                                  cmd::Level level, const std::string& new_host = {});
+Findings older_file_findings(const ClusterSpec& spec, const ClusterFacts& facts, const Plan& plan, Level level,
+                             const std::string& new_host = {});
 
 // Reports the changes that turn authentication, authorization or encryption off.
-cmd::Findings security_loss_findings(const ClusterSpec& spec, const ClusterFacts& facts, const Plan& plan,
-                                     cmd::Level level);
+Findings security_loss_findings(const ClusterSpec& spec, const ClusterFacts& facts, const Plan& plan, Level level);
 
 // The directories in which the server has run and which are empty now.
 std::vector<std::string> missing_data_dirs(const HostSpec& host, Role role, const HostFacts& facts);
 // Reports them, unless HostFacts::new_disk is set.
-cmd::Findings missing_data_findings(const HostSpec& host, Role role, const HostFacts& facts);
+Findings missing_data_findings(const HostSpec& host, Role role, const HostFacts& facts);
 // Whether data is missing, and a broker with this release leaves those directories offline and serves from others.
 bool serves_without_missing_data(const HostSpec& host, const std::optional<Release>& release, const HostFacts& facts);
 

@@ -35,29 +35,31 @@ std::vector<ServerPort> used_ports(const ClusterSpec& spec, const HostSpec& host
 
 }  // namespace
 
-void check_shared_ports(const ClusterSpec& spec, const HostSpec& a, const HostSpec& b, cmd::Findings& out) {
+void check_shared_ports(const ClusterSpec& spec, const HostSpec& a, const HostSpec& b, Findings& out) {
   const std::vector<ServerPort> first = used_ports(spec, a), second = used_ports(spec, b);
   for (size_t i = 0; i < first.size(); ++i) {
     for (size_t k = &a == &b ? i + 1 : 0; k < second.size(); ++k) {
       if (first[i].port != second[k].port) continue;
-      out.push_back({cmd::Level::kProblem, b.name,
-                     fmt::format("{} {} is also the {} of {}{}", second[k].key, second[k].port, first[i].key, a.name,
-                                 &a == &b ? "" : ", which is the same machine or has the same address"),
-                     "give each host its own address, or each server its own ports"});
+      out.push_back(Finding::problem("port_shared", b.name,
+                                     {{"key", second[k].key},
+                                      {"port", second[k].port},
+                                      {"other_key", first[i].key},
+                                      {"other_host", a.name},
+                                      {"same_host", &a == &b}}));
     }
   }
 }
 
-void check_shared_dirs(const HostSpec& a, const HostSpec& b, cmd::Findings& out) {
+void check_shared_dirs(const HostSpec& a, const HostSpec& b, Findings& out) {
   const std::vector<UsedDir> first = used_dirs(a), second = used_dirs(b);
   for (size_t i = 0; i < first.size(); ++i) {
     for (size_t k = &a == &b ? i + 1 : 0; k < second.size(); ++k) {
       const UsedDir &x = first[i], &y = second[k];
       if (!is_within(x.path, y.path) && !is_within(y.path, x.path)) continue;
       if (&a == &b && x.key == "zookeeper-dir" && y.key == x.key) continue;  // dataLogDir may be inside dataDir
-      out.push_back({cmd::Level::kProblem, b.name,
-                     fmt::format("{} {} overlaps {} {} of {}", y.key, y.path, x.key, x.path, a.name),
-                     "use separate directories, so that removing one server cannot delete another's files"});
+      out.push_back(Finding::problem(
+          "directories_overlap", b.name,
+          {{"key", y.key}, {"path", y.path}, {"other_key", x.key}, {"other_path", x.path}, {"other_host", a.name}}));
     }
   }
 }

@@ -13,6 +13,7 @@
 #include "cmd/deploy/planning/render.h"
 #include "cmd/deploy/planning/topology.h"
 #include "core/text/host_port.h"
+#include "core/text/join.h"
 #include "core/text/text.h"
 
 namespace kz::deploy {
@@ -33,17 +34,14 @@ bool on_one_machine(const ReachedHost& a, const ReachedHost& b) {
           std::ranges::is_permutation(a.facts->local_addresses, b.facts->local_addresses));
 }
 
-void check_machine_pair(const ClusterSpec& spec, const ReachedHost& a, const ReachedHost& b, cmd::Findings& out) {
+void check_machine_pair(const ClusterSpec& spec, const ReachedHost& a, const ReachedHost& b, Findings& out) {
   if (same_destination(*a.spec, *b.spec)) return;  // check_spec() has compared them
   if (on_one_machine(a, b)) {
-    out.push_back({cmd::Level::kWarning, b.spec->name, "it is the same machine as " + a.spec->name,
-                   "if that is not intended, correct the name in cluster.toml, ~/.ssh/config or /etc/hosts"});
+    out.push_back(Finding::warning("same_machine", b.spec->name, {{"other_host", a.spec->name}}));
     if (a.spec->address != b.spec->address) check_shared_ports(spec, *a.spec, *b.spec, out);
     check_shared_dirs(*a.spec, *b.spec, out);
   } else if (!a.facts->machine_id.empty() && a.facts->machine_id == b.facts->machine_id) {
-    out.push_back({cmd::Level::kWarning, b.spec->name,
-                   fmt::format("it has the same machine id as {}, and may get the same address by DHCP", a.spec->name),
-                   "on a cloned machine, run `rm /etc/machine-id && systemd-machine-id-setup`"});
+    out.push_back(Finding::warning("same_machine_id", b.spec->name, {{"other_host", a.spec->name}}));
   }
 }
 
@@ -52,21 +50,17 @@ bool owns_any(const ReachedHost& host, const std::set<std::string>& ips) {
 }
 
 // A host may resolve its own name to a loopback address, as Debian does. Its servers then bind all interfaces.
-void check_own_loopback(const ClusterSpec& spec, const HostSpec& host, cmd::Findings& out) {
+void check_own_loopback(const ClusterSpec& spec, const HostSpec& host, Findings& out) {
   if (!host.zookeeper || is_loopback(host.address)) return;
   if (lower(setting_value(server_settings(spec, host, Role::kZooKeeper), "quorumListenOnAllIPs").value_or("")) !=
       "false")
     return;
-  out.push_back(
-      {cmd::Level::kProblem, host.name,
-       fmt::format("{} resolves to a loopback address on the host itself, so ZooKeeper would listen only there",
-                   host.address),
-       "remove quorumListenOnAllIPs = false, or correct the name's line in /etc/hosts"});
+  out.push_back(Finding::problem("own_name_is_loopback", host.name, {{"address", host.address}}));
 }
 
 // Checks how the address of `target` resolves on each host. Returns the hosts that cannot use it.
 std::set<std::string> check_address(const ClusterSpec& spec, const ReachedHost& target,
-                                    const std::vector<ReachedHost>& hosts, cmd::Findings& out) {
+                                    const std::vector<ReachedHost>& hosts, Findings& out) {
   const std::string &name = target.spec->name, &address = target.spec->address;
   std::set<std::string> unresolved, loopback, misdirected;
   std::map<std::set<std::string>, std::vector<std::string>> observers;  // by the addresses that they get
@@ -85,15 +79,13 @@ std::set<std::string> check_address(const ClusterSpec& spec, const ReachedHost& 
       observers[ips].push_back(host.spec->name);
     }
   }
-  const std::string remedy = fmt::format("correct DNS or /etc/hosts there, or set address in [hosts.{}]", name);
   if (!unresolved.empty()) {
-    out.push_back({cmd::Level::kProblem, name,
-                   fmt::format("its address {} does not resolve on {}", address, fmt::join(unresolved, ", ")), remedy});
+    out.push_back(Finding::problem(
+        "name_unresolved", name, {{"address", address}, {"on", boost::json::value_from(unresolved)}, {"host", name}}));
   }
   if (!loopback.empty()) {
-    out.push_back({cmd::Level::kProblem, name,
-                   fmt::format("its address {} is a loopback address on {}", address, fmt::join(loopback, ", ")),
-                   remedy});
+    out.push_back(Finding::problem("name_is_loopback_elsewhere", name,
+                                   {{"address", address}, {"on", boost::json::value_from(loopback)}, {"host", name}}));
   }
   std::vector<std::string> foreign;
   for (const auto& entry : observers) {
@@ -106,46 +98,41 @@ std::set<std::string> check_address(const ClusterSpec& spec, const ReachedHost& 
       continue;
     }
     misdirected.insert(entry.second.begin(), entry.second.end());
-    out.push_back({cmd::Level::kProblem, name,
-                   fmt::format("its address {} is {}, which belongs to {}", address, seen, owner->spec->name), remedy});
+    out.push_back(Finding::problem(
+        "name_of_other_host", name,
+        {{"address", address}, {"resolved", seen}, {"other_host", owner->spec->name}, {"host", name}}));
   }
   // An address that all hosts agree on and that no host owns is usually NAT. The connection test decides then.
   if (!foreign.empty() && observers.size() > 1) {
-    out.push_back({cmd::Level::kWarning, name,
-                   fmt::format("its address {} does not resolve alike on all hosts: it is {}", address,
-                               fmt::join(foreign, " and ")),
-                   remedy});
+    out.push_back(Finding::warning("name_ambiguous", name,
+                                   {{"address", address}, {"resolved", join(foreign, " and ")}, {"host", name}}));
   }
   unresolved.merge(loopback);
   unresolved.merge(misdirected);
   return unresolved;
 }
 
-void check_clocks(const std::vector<ReachedHost>& hosts, cmd::Findings& out) {
+void check_clocks(const std::vector<ReachedHost>& hosts, Findings& out) {
   if (hosts.empty()) return;
   const auto [behind, ahead] =
       std::ranges::minmax_element(hosts, {}, [](const ReachedHost& host) { return host.facts->clock_offset_ms; });
   const int64_t skew_ms = ahead->facts->clock_offset_ms - behind->facts->clock_offset_ms;
   if (skew_ms <= kClockWarningMs || on_one_machine(*behind, *ahead)) return;
-  out.push_back({skew_ms > kClockProblemMs ? cmd::Level::kProblem : cmd::Level::kWarning, ahead->spec->name,
-                 fmt::format("its clock is {:.1f} s ahead of the clock of {}", static_cast<double>(skew_ms) / 1000,
-                             behind->spec->name),
-                 "synchronize the clocks, for example with `timedatectl set-ntp true` on each host"});
+  out.push_back(Finding::of(
+      skew_ms > kClockProblemMs ? Level::kProblem : Level::kWarning, "clock_skew", ahead->spec->name,
+      {{"seconds", fmt::format("{:.1f}", static_cast<double>(skew_ms) / 1000)}, {"other_host", behind->spec->name}}));
 }
 
 // A port that no connection has needed is only a warning, because its server may bind a single address.
-void check_listen_failures(const ClusterFacts& facts, cmd::Findings& out) {
+void check_listen_failures(const ClusterFacts& facts, Findings& out) {
   for (const auto& entry : facts.listen_failures) {
     const std::string& host = entry.first;
     for (const ListenFailure& failed : entry.second) {
       const bool needed = std::ranges::any_of(facts.connections, [&](const ConnectionFacts& connection) {
         return connection.to == host && connection.port == failed.port && !connection.error.empty();
       });
-      out.push_back({needed ? cmd::Level::kProblem : cmd::Level::kWarning, host,
-                     fmt::format("cannot listen on port {}: {}", failed.port, failed.error),
-                     failed.in_use ? "try again a minute after that socket has closed; to keep outgoing connections "
-                                     "off the port, add it to the sysctl net.ipv4.ip_local_reserved_ports"
-                                   : "set another port in cluster.toml; a port below 1024 requires root"});
+      out.push_back(Finding::of(needed ? Level::kProblem : Level::kWarning, "cannot_listen", host,
+                                {{"port", failed.port}, {"error", failed.error}, {"in_use", failed.in_use}}));
     }
   }
 }
@@ -165,7 +152,7 @@ bool is_port_unavailable(const ClusterFacts& facts, const std::string& host, uin
 
 // `explained` has, for each host, the hosts whose connections to it fail for a reason that was already reported.
 void check_connections(const ClusterFacts& facts, const std::map<std::string, std::set<std::string>>& explained,
-                       cmd::Findings& out) {
+                       Findings& out) {
   std::map<std::tuple<std::string, std::string, uint16_t, std::string>, std::set<std::string>> failed;
   for (const ConnectionFacts& connection : facts.connections) {
     const auto target = explained.find(connection.to);
@@ -175,12 +162,13 @@ void check_connections(const ClusterFacts& facts, const std::map<std::string, st
   }
   for (const auto& [target, sources] : failed) {
     const auto& [host, address, port, error] = target;
-    out.push_back(
-        {cmd::Level::kProblem, host,
-         fmt::format("{} cannot connect to {}: {}", fmt::join(sources, ", "), host_port_text(address, port), error),
-         fmt::format("if {2} is the address of {0}, open the port in the firewalls between the hosts (`ufw allow "
-                     "{1}/tcp`, or `firewall-cmd --permanent --add-port={1}/tcp && firewall-cmd --reload`)",
-                     host, port, address)});
+    out.push_back(Finding::problem("cannot_connect", host,
+                                   {{"sources", boost::json::value_from(sources)},
+                                    {"endpoint", host_port_text(address, port)},
+                                    {"error", error},
+                                    {"address", address},
+                                    {"host", host},
+                                    {"port", port}}));
   }
 }
 
@@ -210,7 +198,7 @@ std::vector<ConnectionFacts> required_connections(const ClusterSpec& spec) {
   return out;
 }
 
-void check_network(const ClusterSpec& spec, const ClusterFacts& facts, cmd::Findings& out) {
+void check_network(const ClusterSpec& spec, const ClusterFacts& facts, Findings& out) {
   std::vector<ReachedHost> hosts;
   for (const HostSpec& host : spec.hosts) {
     if (const auto found = facts.hosts.find(host.name); found != facts.hosts.end()) {
@@ -220,9 +208,7 @@ void check_network(const ClusterSpec& spec, const ClusterFacts& facts, cmd::Find
   std::map<std::string, std::set<std::string>> explained;
   for (size_t i = 0; i < hosts.size(); ++i) {
     if (hosts.size() > 1 && !is_local(*hosts[i].spec) && hosts[i].facts->local_addresses.empty()) {
-      out.push_back(cmd::unchecked_finding(
-          hosts[i].spec->name, "which addresses belong to the host: its network interfaces cannot be listed",
-          "make `ip address` work in an ssh session there"));
+      out.push_back(Finding::problem("interfaces_unchecked", hosts[i].spec->name));
     }
     for (size_t k = i + 1; k < hosts.size(); ++k) check_machine_pair(spec, hosts[i], hosts[k], out);
     explained[hosts[i].spec->name] = check_address(spec, hosts[i], hosts, out);

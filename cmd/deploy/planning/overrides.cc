@@ -11,7 +11,6 @@
 #include "cmd/deploy/planning/render.h"
 #include "cmd/deploy/planning/topology.h"
 #include "core/config/config_table.h"
-#include "core/text/escape.h"
 #include "core/text/join.h"
 #include "core/text/text.h"
 
@@ -46,15 +45,19 @@ std::string assignment_text(const std::string& key, const Settings& settings) {
   return config::password_key(key) ? key : key + "=" + settings.at(key);
 }
 
-std::string deletion_command(const ClusterSpec& spec, const ClusterFacts& facts, const HostSpec& host,
-                             OverrideScope scope, const std::string& key) {
+CommandWords deletion_command(const ClusterSpec& spec, const ClusterFacts& facts, const HostSpec& host,
+                              OverrideScope scope, const std::string& key) {
   const bool of_all = scope == OverrideScope::kAllBrokers;
-  const std::string alteration = fmt::format(
-      "--alter --entity-type brokers {} --delete-config {}",
-      of_all ? "--entity-default" : fmt::format("--entity-name {}", host.broker->id), shell_quote_for_display(key));
+  const auto deletion = [&](CommandWords words) {
+    words.insert(words.end(), {"--alter", "--entity-type", "brokers", of_all ? "--entity-default" : "--entity-name"});
+    if (!of_all) words.push_back(std::to_string(host.broker->id));
+    words.insert(words.end(), {"--delete-config", key});
+    return words;
+  };
   if (of_all ? facts.kafka.has_value() : registered_broker(facts, host.broker->id) != nullptr) {
-    return fmt::format("kz configs --bootstrap-server {}{} {}", shell_quote_for_display(bootstrap_servers(spec)),
-                       spec.secure ? " --command-config client.properties" : "", alteration);
+    CommandWords tool{"kz", "configs", "--bootstrap-server", bootstrap_servers(spec)};
+    if (spec.secure) tool.insert(tool.end(), {"--command-config", "client.properties"});
+    return deletion(std::move(tool));
   }
 
   // Without the broker, the command runs on a ZooKeeper host, which has the network access and the certificate for it.
@@ -62,15 +65,14 @@ std::string deletion_command(const ClusterSpec& spec, const ClusterFacts& facts,
   const auto reachable =
       std::ranges::find_if(servers, [&](const HostSpec* each) { return facts.hosts.contains(each->name); });
   const HostSpec& runner = reachable == servers.end() ? host : **reachable;
-  std::string command =
-      fmt::format("kz configs --zookeeper {} {}", shell_quote_for_display(zookeeper_connect(spec)), alteration);
+  std::string command = command_text(deletion({"kz", "configs", "--zookeeper", zookeeper_connect(spec)}));
   if (spec.secure) {
     command = fmt::format(
         "KAFKA_OPTS=\"-Dzookeeper.client.secure=true -Dzookeeper.ssl.keyStore.location={} "
         "-Dzookeeper.ssl.trustStore.location={}\" {}",
         key_store_path(runner), trust_store_path(runner), command);
   }
-  return fmt::format("kz deploy exec --host {} -- {}", runner.name, shell_quote_for_display(command));
+  return {"kz", "deploy", "exec", "--host", runner.name, "--", command};
 }
 
 }  // namespace
@@ -82,7 +84,7 @@ const BrokerState* registered_broker(const ClusterFacts& facts, int32_t id) {
 }
 
 void check_overrides(const ClusterSpec& spec, const ClusterFacts& facts, const HostSpec& host, const Release& target,
-                     const BrokerState& state, cmd::Findings& out) {
+                     const BrokerState& state, Findings& out) {
   const ServerFacts& server = facts.hosts.at(host.name).broker;
   const std::string where = server_label(host.name, Role::kBroker);
   const Settings wanted = release_settings(target);
@@ -117,44 +119,39 @@ void check_overrides(const ClusterSpec& spec, const ClusterFacts& facts, const H
       // A password cannot be read back, so giving it to both places would not end the problem.
       const bool is_comparable = !config::password_key(key);
       const bool blocks = (changes || inherited) && !have_same_value(key, dynamic, wanted);
-      const std::string what =
-          fmt::format("the dynamic setting {} of {} overrides {}cluster.toml", assignment_text(key, dynamic),
-                      of_all      ? "all brokers"
-                      : inherited ? "an earlier broker with this id"
-                                  : "this broker",
-                      hidden.empty() ? "" : hidden + " in ");
-      cmd::Finding finding{
-          blocks ? cmd::Level::kProblem : cmd::Level::kWarning, of_all ? "cluster " + spec.name : where,
-          what + (blocks && changes ? ", so the change would have no effect" : ""),
-          // The broker may find its earlier records, as after a restore, and those may depend on the setting.
-          fmt::format("{}delete it with `{}`",
-                      inherited && blocks && is_comparable ? "put its value into cluster.toml, or " : "",
-                      deletion_command(spec, facts, host, scope, key))};
+      Finding finding =
+          Finding::of(blocks ? Level::kProblem : Level::kWarning, "dynamic_setting_overrides",
+                      of_all ? "cluster " + spec.name : where,
+                      {{"deletion", boost::json::value_from(deletion_command(spec, facts, host, scope, key))},
+                       {"key", key},
+                       {"setting", assignment_text(key, dynamic)},
+                       {"of_all", of_all},
+                       {"inherited", inherited},
+                       {"hidden", hidden},
+                       {"ineffective", blocks && changes}});
+      // The broker may find its earlier records, as after a restore, and those may depend on the setting.
+      if (inherited && blocks && is_comparable) finding.arguments["adopt"] = true;
       // A running broker does not read its file again, and the value that it returns to may be a shorter retention.
-      if (!exposed.empty() && is_comparable) {
-        finding.remedy = fmt::format(
-            "without it, the broker uses {} until it restarts. So give {} the same value in "
-            "both places, run `kz deploy apply`, and only then {}",
-            exposed, key, finding.remedy);
-      }
+      if (!exposed.empty() && is_comparable) finding.arguments["exposed"] = exposed;
 
-      // A setting of all brokers is reported once. The longest remedy has every precaution that a broker needs.
-      const auto earlier = std::ranges::find_if(
-          out, [&](const cmd::Finding& other) { return other.where == finding.where && other.what.starts_with(what); });
+      // A setting of all brokers is reported once, with every precaution that a broker needs.
+      const auto earlier = std::ranges::find_if(out, [&](const Finding& other) {
+        return other.where == finding.where && other.code == finding.code && other.arguments.at("key") == key.c_str();
+      });
       if (earlier == out.end()) {
         out.push_back(std::move(finding));
         continue;
       }
-      if (blocks) earlier->level = cmd::Level::kProblem;
-      if (finding.remedy.size() > earlier->remedy.size()) earlier->remedy = finding.remedy;
+      if (blocks) earlier->level = Level::kProblem;
+      earlier->arguments.insert(finding.arguments.begin(), finding.arguments.end());
     }
   }
 
   if (unlisted.empty()) return;
-  out.push_back({cmd::Level::kNote, where,
-                 "it also uses dynamic settings that are not in cluster.toml: " + join(unlisted, ", "),
-                 fmt::format("`kz configs --bootstrap-server {} --describe --all --broker {}` shows their values",
-                             shell_quote_for_display(bootstrap_servers(spec)), host.broker->id)});
+  out.push_back(Finding::note("dynamic_settings_unlisted", where,
+                              {{"keys", boost::json::value_from(unlisted)},
+                               {"servers", bootstrap_servers(spec)},
+                               {"broker", host.broker->id}}));
 }
 
 }  // namespace kz::deploy

@@ -1,8 +1,8 @@
 // Compares the dynamic settings of a broker (KIP-226) with cluster.toml. kz deploy only reads them, because nothing
 // shows who has set one, and deleting one may shorten a retention. Pure functions.
 #pragma once
-#include "cmd/checks/finding.h"
 #include "cmd/deploy/model/facts.h"
+#include "core/findings/finding.h"
 
 namespace kz::deploy {
 
@@ -14,6 +14,6 @@ const BrokerState* registered_broker(const ClusterFacts& facts, int32_t id);
 // the other dynamic settings. The host must have facts. Pass the same `out` for all brokers, so that a setting of all
 // of them gets one remedy that is safe for each.
 void check_overrides(const ClusterSpec& spec, const ClusterFacts& facts, const HostSpec& host, const Release& target,
-                     const BrokerState& state, cmd::Findings& out);
+                     const BrokerState& state, Findings& out);
 
 }  // namespace kz::deploy

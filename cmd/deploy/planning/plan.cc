@@ -15,6 +15,7 @@
 #include "cmd/deploy/planning/render.h"
 #include "cmd/deploy/planning/topology.h"
 #include "core/config/config_table.h"
+#include "core/text/join.h"
 #include "core/zk/config/secrets.h"
 
 namespace kz::deploy {
@@ -70,7 +71,7 @@ std::vector<Difference> process_differences(const Release& from, const Release& 
 
 // Returns the edited files as differences, or reports them as problems.
 std::vector<Difference> hand_edits(const std::string& where, const ServerFacts& server, bool overwrite,
-                                   cmd::Findings& findings) {
+                                   Findings& findings) {
   std::vector<Difference> out;
   for (const auto& [path, text] : server.edited) {
     std::vector<std::string> edits;
@@ -79,19 +80,18 @@ std::vector<Difference> hand_edits(const std::string& where, const ServerFacts& 
         edits.push_back(edit.to ? edit.key + "=" + *edit.to : edit.key + " removed");
       }
     }
-    const std::string edited = "edited by hand" + (edits.empty() ? "" : fmt::format(" ({})", fmt::join(edits, ", ")));
     if (overwrite) {
-      out.push_back({path, edited, "restored"});
+      out.push_back({path, "edited by hand" + (edits.empty() ? "" : " (" + join(edits, ", ") + ")"), "restored"});
     } else {
-      findings.push_back({cmd::Level::kProblem, where, path + " was " + edited,
-                          "copy what you want to keep into cluster.toml, then add --overwrite-edits"});
+      findings.push_back(
+          Finding::problem("file_edited", where, {{"path", path}, {"edits", boost::json::value_from(edits)}}));
     }
   }
   return out;
 }
 
 std::optional<ServerChange> plan_server(const HostSpec& host, const ServerFacts& server, const Release& target,
-                                        const ClusterFacts& facts, bool overwrite_edits, cmd::Findings& findings) {
+                                        const ClusterFacts& facts, bool overwrite_edits, Findings& findings) {
   const std::string where = server_label(host.name, target.role);
   ServerChange change{.server = {host.name, target.role}, .target = target};
   if (!server.running() && !server.current) {
@@ -129,12 +129,11 @@ std::vector<Difference> release_differences(const Release& from, const Release& 
   return out;
 }
 
-void check_unit_is_unedited(const ServerName& name, const ClusterFacts& facts, cmd::Findings& out) {
+void check_unit_is_unedited(const ServerName& name, const ClusterFacts& facts, Findings& out) {
   if (!facts.hosts.contains(name.host)) return;
   for (const auto& [path, text] : facts.hosts.at(name.host).server(name.role).edited) {
     if (!path.ends_with(".service") || text.empty()) continue;
-    out.push_back({cmd::Level::kProblem, server_label(name.host, name.role), path + " was edited by hand",
-                   "copy what you want to keep, then add --overwrite-edits to delete it"});
+    out.push_back(Finding::problem("unit_edited", server_label(name.host, name.role), {{"path", path}}));
   }
 }
 
@@ -148,16 +147,13 @@ Plan plan_changes(const ClusterSpec& spec, const ClusterFacts& facts, const Targ
       if (target == targets.end()) continue;
       const auto host_facts = facts.hosts.find(host->name);
       if (host_facts == facts.hosts.end()) {
-        plan.findings.push_back(
-            cmd::unchecked_finding(server_label(host->name, role), "the server: its host is unreachable", ""));
+        plan.findings.push_back(Finding::problem("server_unchecked", server_label(host->name, role)));
         continue;
       }
       if (host_facts->second.returned) continue;  // check_membership() has reported it
       const ServerFacts& server = host_facts->second.server(role);
       if (server.step_running) {
-        plan.findings.push_back({cmd::Level::kWarning, server_label(host->name, role),
-                                 "an earlier run is still starting or stopping the server, so this plan may change",
-                                 ""});
+        plan.findings.push_back(Finding::warning("step_running", server_label(host->name, role)));
       }
       check_target(spec, *host, server, target->second, plan.findings);
       if (const BrokerState* state = role == Role::kBroker ? registered_broker(facts, host->broker->id) : nullptr)

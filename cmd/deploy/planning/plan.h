@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "cmd/checks/finding.h"
 #include "cmd/deploy/model/facts.h"
 #include "cmd/deploy/planning/certificate_plan.h"
+#include "core/findings/finding.h"
 
 namespace kz::deploy {
 
@@ -46,7 +46,7 @@ struct ServerChange {
 
 struct Plan {
   std::vector<ServerChange> changes{};  // ZooKeeper first; the order within a role is decided during the run
-  cmd::Findings findings{};             // a problem prevents the run
+  Findings findings{};                  // a problem prevents the run
   CertificatePlan certificates{};       // only for `apply`; its findings are in `findings`
 
   bool empty() const { return changes.empty() && certificates.empty(); }
@@ -61,7 +61,7 @@ Plan plan_changes(const ClusterSpec& spec, const ClusterFacts& facts, const Targ
                   bool overwrite_edits = false);
 
 // Reports a unit that was edited by hand, for a server that is about to be uninstalled.
-void check_unit_is_unedited(const ServerName& name, const ClusterFacts& facts, cmd::Findings& out);
+void check_unit_is_unedited(const ServerName& name, const ClusterFacts& facts, Findings& out);
 
 // Such as "kz 1.0.0 (5f3a9c01)".
 std::string binary_label(const Release& release);
@@ -74,6 +74,6 @@ std::string plan_text(const Plan& plan);
 //  "findings": [...]}
 boost::json::value plan_json(const Plan& plan);
 // [{"level", "where", "what", "remedy"}]
-boost::json::value findings_json(const cmd::Findings& findings);
+boost::json::value findings_json(const Findings& findings);
 
 }  // namespace kz::deploy

@@ -55,16 +55,9 @@ std::string plan_text(const Plan& plan) {
   return out + fmt::format("Plan: {}.\n", fmt::join(counts, ", "));
 }
 
-boost::json::value findings_json(const cmd::Findings& findings) {
+boost::json::value findings_json(const Findings& findings) {
   boost::json::array out;
-  for (const cmd::Finding& finding : findings) {
-    boost::json::object item;
-    item["level"] = cmd::level_name(finding.level);
-    item["where"] = finding.where;
-    item["what"] = finding.what;
-    item["remedy"] = finding.remedy;
-    out.push_back(std::move(item));
-  }
+  for (const Finding& finding : findings) out.push_back(finding.to_json("what"));
   return out;
 }
 

@@ -1,15 +1,11 @@
 #include "cmd/deploy/planning/preflight.h"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
 #include <algorithm>
 
 #include "cmd/deploy/planning/identity.h"
 #include "cmd/deploy/planning/network_checks.h"
 #include "cmd/deploy/planning/render.h"
 #include "cmd/deploy/planning/topology.h"
-#include "core/text/escape.h"
 
 namespace kz::deploy {
 namespace {
@@ -22,114 +18,89 @@ constexpr int64_t kOpenFilesMin = 16384;
 
 bool is_installed(const ServerFacts& server) { return server.current || server.running(); }
 
-void check_privileges(const HostSpec& host, const HostFacts& facts, cmd::Findings& out) {
-  const auto problem = [&](std::string what, std::string remedy) {
-    out.push_back({cmd::Level::kProblem, host.name, std::move(what), std::move(remedy)});
+void check_privileges(const HostSpec& host, const HostFacts& facts, Findings& out) {
+  const auto problem = [&](const char* code, boost::json::object arguments = {}) {
+    arguments.insert({{"agent_user", facts.agent_user}, {"local", is_local(host)}});
+    out.push_back(Finding::problem(code, host.name, std::move(arguments)));
   };
-  const std::string become_root =
-      is_local(host) ? "run kz deploy as root" : "log in as root or allow sudo without a password";
   if (!facts.root && !host.user.empty() && host.user != facts.agent_user) {
-    problem(fmt::format("{} cannot run the servers as {}", facts.agent_user, host.user),
-            fmt::format("{}, or set user = \"{}\"", become_root, facts.agent_user));
+    problem("cannot_switch_user", {{"user", host.user}});
   }
   if (host.service == ServiceManager::kSystemd && !facts.systemd) {
-    problem("service is \"systemd\", but systemd does not run on the host", "set service = \"none\"");
+    problem("no_systemd");
   } else if (host.service == ServiceManager::kSystemd && !facts.root) {
-    problem(fmt::format("{} cannot install systemd units", facts.agent_user),
-            become_root + ", or set service = \"none\"");
+    problem("cannot_install_units");
   } else if (host.service == ServiceManager::kAuto && !uses_systemd(host, facts) && !is_local(host)) {
     out.push_back(
-        {cmd::Level::kWarning, host.name,
-         fmt::format("the servers will not restart after a crash or a reboot, because {}",
-                     facts.systemd ? facts.agent_user + " cannot install systemd units" : "the host has no systemd"),
-         "set service = \"none\" to accept this"});
+        Finding::warning("no_supervision", host.name, {{"systemd", facts.systemd}, {"agent_user", facts.agent_user}}));
   }
   if (!facts.install_dir_writable) {
-    problem(fmt::format("{} cannot write to {}", facts.agent_user, host.install_dir),
-            facts.root ? "choose another install-dir" : become_root + ", or choose another install-dir");
+    problem("install_dir_unwritable", {{"path", host.install_dir}, {"root", facts.root}});
   }
 }
 
-void check_host_resources(const HostSpec& host, const HostFacts& facts, const ClusterFacts& cluster,
-                          cmd::Findings& out) {
+void check_host_resources(const HostSpec& host, const HostFacts& facts, const ClusterFacts& cluster, Findings& out) {
   if (const auto wanted = cluster.binaries.find(host.name); wanted != cluster.binaries.end()) {
     const Binary& binary = wanted->second;
     const bool present = std::ranges::find(facts.binaries, binary.sha256) != facts.binaries.end();
     if (!present && facts.install_free_bytes < binary.size_bytes + kMebibyte) {
-      out.push_back({cmd::Level::kProblem, host.name,
-                     fmt::format("the disk of {} has {} MiB of free space, and kz needs {} MiB", host.install_dir,
-                                 facts.install_free_bytes / kMebibyte, binary.size_bytes / kMebibyte + 2),
-                     "free some space, or choose another install-dir"});
+      out.push_back(Finding::problem("install_disk_full", host.name,
+                                     {{"path", host.install_dir},
+                                      {"free_mib", facts.install_free_bytes / kMebibyte},
+                                      {"needed_mib", binary.size_bytes / kMebibyte + 2}}));
     }
   }
   // A unit sets its own limit.
   if (host.broker && !is_local(host) && !uses_systemd(host, facts) && facts.open_files_max < kOpenFilesMin) {
-    out.push_back({cmd::Level::kWarning, host.name,
-                   fmt::format("the broker can open only {} files and connections", facts.open_files_max),
-                   "raise the hard nofile limit to 100000 or more in /etc/security/limits.conf"});
+    out.push_back(Finding::warning("few_open_files", host.name, {{"limit", facts.open_files_max}}));
   }
   if (!facts.lock_owner.empty()) {
-    out.push_back({cmd::Level::kWarning, host.name, "another operator is changing the cluster: " + facts.lock_owner,
-                   "wait until that command has finished"});
+    out.push_back(Finding::warning("cluster_locked", host.name, {{"owner", facts.lock_owner}}));
   }
 }
 
 void check_busy_ports(const ClusterSpec& spec, const HostSpec& host, Role role, const ServerFacts& server,
-                      cmd::Findings& out) {
+                      Findings& out) {
   if (server.step_running) return;  // the process is being replaced
   for (const ServerPort& wanted : server_ports(spec, host, role)) {
     const auto port = std::ranges::find(server.ports, wanted.port, &PortFacts::port);
     if (port == server.ports.end() || !port->busy) continue;
     if (server.running() && (port->pid == 0 || server.pid == 0 || port->pid == server.pid)) continue;
-    const std::string holder =
-        port->pid == 0 ? "another process" : fmt::format("{} (pid {})", port->process, port->pid);
-    out.push_back({cmd::Level::kProblem, server_label(host.name, role),
-                   fmt::format("port {} is in use by {}", wanted.port, holder),
-                   std::string("stop that process or set another ") + wanted.key});
+    out.push_back(
+        Finding::problem("port_in_use", server_label(host.name, role),
+                         {{"port", wanted.port}, {"key", wanted.key}, {"process", port->process}, {"pid", port->pid}}));
   }
 }
 
 void check_data_dir(const HostSpec& host, Role role, const ServerFacts& server, const DataDirFacts& dir,
-                    cmd::Findings& out) {
-  const std::string key = role == Role::kBroker ? "log-dirs" : "zookeeper-dir";
-  const auto report = [&](bool problem, const std::string& what, std::string remedy) {
-    out.push_back({problem ? cmd::Level::kProblem : cmd::Level::kWarning, server_label(host.name, role),
-                   dir.path + " " + what, std::move(remedy)});
+                    Findings& out) {
+  const auto report = [&](bool problem, const char* code, boost::json::object arguments = {}) {
+    arguments.insert({{"path", dir.path}, {"key", role == Role::kBroker ? "log-dirs" : "zookeeper-dir"}});
+    out.push_back(Finding::of(problem ? Level::kProblem : Level::kWarning, code, server_label(host.name, role),
+                              std::move(arguments)));
   };
   if (!dir.writable) {
-    const std::string& user = host.user;
-    report(true, "is not writable by " + (user.empty() ? "the server's user" : user),
-           fmt::format("change its owner with `chown -R {} {}`, or set another {}",
-                       user.empty() ? "USER" : shell_quote_for_display(user), shell_quote_for_display(dir.path), key));
+    report(true, "data_dir_unwritable", {{"user", host.user}});
   } else {
-    for (const auto& [property, cause] : dir.unchecked) {
-      out.push_back(cmd::unchecked_finding(server_label(host.name, role),
-                                           fmt::format("{} for {}: {}", property, dir.path, cause),
-                                           "repair the directory or its disk, or set another " + key));
-    }
+    for (const auto& [property, cause] : dir.unchecked)
+      report(true, "data_dir_unchecked", {{"property", property}, {"error", cause}});
   }
   if (is_temporary(dir.path) || dir.file_system == "tmpfs") {
-    report(!is_local(host) && !is_installed(server),
-           is_temporary(dir.path) ? "is a temporary directory, so the system may delete the data"
-                                  : "is on tmpfs, so a reboot deletes the data",
-           fmt::format("set {} to a directory on a disk, outside /tmp", key));
+    report(!is_local(host) && !is_installed(server), "data_dir_temporary", {{"temporary", is_temporary(dir.path)}});
   } else if (dir.file_system == "nfs") {
-    report(false, "is on NFS, which does not reliably sync, rename and delete open files", "use a local disk");
+    report(false, "data_dir_on_nfs");
   }
   if (dir.total_bytes > 0 && dir.free_bytes < kLowSpaceBytes) {
     // A running server must stay manageable, because lowering its retention may be the remedy.
-    report(dir.free_bytes < kStartSpaceBytes && !is_installed(server),
-           fmt::format("has only {} MiB of free space", dir.free_bytes / kMebibyte), "free some space on that disk");
+    report(dir.free_bytes < kStartSpaceBytes && !is_installed(server), "data_disk_full",
+           {{"free_mib", dir.free_bytes / kMebibyte}});
   }
   if (dir.fsync_ms > kSlowFsyncMs && !is_local(host)) {
-    report(false, fmt::format("needs {} ms for an fsync, and ZooKeeper waits for one with every write", dir.fsync_ms),
-           "use a faster disk, or one that no broker uses");
+    report(false, "fsync_slow", {{"fsync_ms", dir.fsync_ms}});
   }
   if (dir.stored_id && *dir.stored_id != server_id(host, role)) {
-    report(true,
-           fmt::format("has the id {} in {}, but {}-id is {}", *dir.stored_id,
-                       role == Role::kBroker ? "meta.properties" : "myid", role_name(role), server_id(host, role)),
-           fmt::format("set {}-id = {}, or move the old data away", role_name(role), *dir.stored_id));
+    report(true, "stored_id_differs",
+           {{"found", *dir.stored_id}, {"role", role_name(role)}, {"expected", server_id(host, role)}});
   }
 }
 
@@ -151,7 +122,7 @@ std::vector<StoredDir> stored_dirs(const ClusterSpec& spec, const ClusterFacts& 
 }
 
 // A server that joins with data from another ensemble could win the election and replace the cluster's metadata.
-void check_stale_zookeeper_data(const std::vector<StoredDir>& dirs, cmd::Findings& out) {
+void check_stale_zookeeper_data(const std::vector<StoredDir>& dirs, Findings& out) {
   for (const StoredDir& joining : dirs) {
     if (!joining.dir->has_data || is_installed(*joining.server)) continue;
     const std::string member = "server." + std::to_string(joining.host->zookeeper->id);
@@ -161,12 +132,9 @@ void check_stale_zookeeper_data(const std::vector<StoredDir>& dirs, cmd::Finding
     });
     const std::string where = server_label(joining.host->name, Role::kZooKeeper);
     if (stale) {
-      out.push_back({cmd::Level::kProblem, where,
-                     joining.dir->path + " has old ZooKeeper data, but a new member of an ensemble must start empty",
-                     "move the old data away, or set another zookeeper-dir"});
+      out.push_back(Finding::problem("zookeeper_data_stale", where, {{"path", joining.dir->path}}));
     } else {
-      out.push_back({cmd::Level::kWarning, where, joining.dir->path + " has ZooKeeper data, which the server will use",
-                     "for an empty cluster, move the old data away"});
+      out.push_back(Finding::warning("zookeeper_data_reused", where, {{"path", joining.dir->path}}));
     }
   }
 }
@@ -176,7 +144,7 @@ bool sees_whole_ensemble(const ClusterSpec& spec, const ClusterFacts& facts) {
                              [&](const HostSpec* host) { return facts.hosts.contains(host->name); });
 }
 
-void check_stored_cluster_ids(const ClusterSpec& spec, const ClusterFacts& facts, cmd::Findings& out) {
+void check_stored_cluster_ids(const ClusterSpec& spec, const ClusterFacts& facts, Findings& out) {
   const std::vector<StoredDir> zookeeper = stored_dirs(spec, facts, Role::kZooKeeper);
   check_stale_zookeeper_data(zookeeper, out);
   std::ranges::move(check_empty_quorum(spec, facts), std::back_inserter(out));
@@ -185,10 +153,7 @@ void check_stored_cluster_ids(const ClusterSpec& spec, const ClusterFacts& facts
                                  return stored.dir->has_data || stored.server->running();
                                });
   if (empty_zookeeper && !spec.cluster_id.empty()) {
-    out.push_back(
-        {cmd::Level::kProblem, "cluster " + spec.name,
-         fmt::format("cluster.toml has cluster-id = \"{}\", but no ZooKeeper server has any data", spec.cluster_id),
-         "check zookeeper-dir and the hosts; to create a new cluster, delete the cluster-id line"});
+    out.push_back(Finding::problem("zookeeper_empty", "cluster " + spec.name, {{"cluster", spec.cluster_id}}));
   }
   std::string expected = facts.kafka && spec.cluster_id.empty() ? facts.kafka->cluster_id : spec.cluster_id;
   for (const StoredDir& stored : stored_dirs(spec, facts, Role::kBroker)) {
@@ -198,24 +163,21 @@ void check_stored_cluster_ids(const ClusterSpec& spec, const ClusterFacts& facts
     const bool unknown = !stored.dir->owned && facts.hosts.at(stored.host->name).record.deploy_id.empty() &&
                          !is_installed(*stored.server);
     if (expected.empty() && unknown && !empty_zookeeper) {
-      out.push_back({cmd::Level::kProblem, server_label(stored.host->name, Role::kBroker),
-                     fmt::format("{} has data of cluster {}, but the file has no cluster-id", stored.dir->path, id),
-                     "check the hosts and directories in the file, or move the old data away. Only if the file "
-                     "describes that cluster, set its cluster-id"});
+      out.push_back(Finding::problem("data_of_unknown_cluster", server_label(stored.host->name, Role::kBroker),
+                                     {{"path", stored.dir->path}, {"found", id}}));
       continue;
     }
     if (expected.empty()) expected = id;
     if (id == expected && !empty_zookeeper) continue;
-    out.push_back({cmd::Level::kProblem, server_label(stored.host->name, Role::kBroker),
-                   fmt::format("{} has data of cluster {}, but {}", stored.dir->path, id,
-                               empty_zookeeper ? "no ZooKeeper server has any data" : "this cluster is " + expected),
-                   "move the old data away, or set another log-dirs"});
+    out.push_back(Finding::problem(
+        "data_of_other_cluster", server_label(stored.host->name, Role::kBroker),
+        {{"path", stored.dir->path}, {"found", id}, {"zookeeper_empty", empty_zookeeper}, {"expected", expected}}));
   }
 }
 
 }  // namespace
 
-cmd::Findings check_empty_quorum(const ClusterSpec& spec, const ClusterFacts& facts) {
+Findings check_empty_quorum(const ClusterSpec& spec, const ClusterFacts& facts) {
   const std::vector<StoredDir> dirs = stored_dirs(spec, facts, Role::kZooKeeper);
   const auto survivor = std::ranges::find_if(dirs, [](const StoredDir& stored) { return stored.dir->has_data; });
   // Until the first `apply` has finished, the empty voters are those that it has not started yet. The loss of all data
@@ -245,17 +207,14 @@ cmd::Findings check_empty_quorum(const ClusterSpec& spec, const ClusterFacts& fa
   }
 
   if (empty.empty() || 2 * (empty.size() + unknown.size()) <= voter_count) return {};
-  const std::string with = unknown.empty() ? "" : fmt::format(" with the unreachable {}", fmt::join(unknown, ", "));
-  return {{cmd::Level::kProblem, "ZooKeeper",
-           fmt::format("{} have no data and are a quorum{}, so they could replace the cluster's metadata with an empty "
-                       "tree",
-                       fmt::join(empty, ", "), with),
-           fmt::format("mount their disks, or copy the version-2 directories from {} to them",
-                       survivor == dirs.end() ? "a host that has them" : survivor->host->name)}};
+  return {Finding::problem("empty_quorum", "ZooKeeper",
+                           {{"empty", boost::json::value_from(empty)},
+                            {"unreachable", boost::json::value_from(unknown)},
+                            {"survivor", survivor == dirs.end() ? "" : survivor->host->name}})};
 }
 
-cmd::Findings check_hosts(const ClusterSpec& spec, const ClusterFacts& facts) {
-  cmd::Findings out;
+Findings check_hosts(const ClusterSpec& spec, const ClusterFacts& facts) {
+  Findings out;
   for (const HostSpec& host : spec.hosts) {
     const auto found = facts.hosts.find(host.name);
     if (found == facts.hosts.end()) continue;  // the caller knows why, and reports it

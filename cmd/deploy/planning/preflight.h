@@ -2,25 +2,25 @@
 #pragma once
 #include <vector>
 
-#include "cmd/checks/finding.h"
 #include "cmd/deploy/model/facts.h"
+#include "core/findings/finding.h"
 
 namespace kz::deploy {
 
 // Merges the findings that differ only in `where`, and sorts the problems first.
-cmd::Findings merge_findings(cmd::Findings findings);
+Findings merge_findings(Findings findings);
 
 // The checks that need no host: duplicate ids and ports, the number of voters, replication factors, racks, settings.
-cmd::Findings check_spec(const ClusterSpec& spec);
+Findings check_spec(const ClusterSpec& spec);
 
 // Returns the connections that the cluster needs, between each pair of hosts.
 std::vector<ConnectionFacts> required_connections(const ClusterSpec& spec);
 
 // The checks of addresses, firewalls, ports, directories, stored ids, clocks and limits.
-cmd::Findings check_hosts(const ClusterSpec& spec, const ClusterFacts& facts);
+Findings check_hosts(const ClusterSpec& spec, const ClusterFacts& facts);
 
 // The part of check_hosts() that guards each start of ZooKeeper. Voters without data can elect one of themselves if
 // they are a quorum, and would then serve an empty tree. An unreachable voter may have no data either.
-cmd::Findings check_empty_quorum(const ClusterSpec& spec, const ClusterFacts& facts);
+Findings check_empty_quorum(const ClusterSpec& spec, const ClusterFacts& facts);
 
 }  // namespace kz::deploy

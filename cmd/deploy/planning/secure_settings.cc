@@ -143,29 +143,19 @@ std::string inline_trust_line(const std::vector<Authority>& trusted) {
   return fmt::format("{}={}", kInlineTrustKey, escape_property(trust_store_text(trusted), false));
 }
 
-void add_secure_finding(cmd::Findings& findings, cmd::Finding finding) {
-  if (std::ranges::find(findings, finding.what, &cmd::Finding::what) == findings.end()) {
-    findings.push_back(std::move(finding));
-  }
-}
-
-void check_secure_server(const HostSpec& host, Role role, cmd::Findings& findings) {
+void check_secure_server(const HostSpec& host, Role role, Findings& findings) {
   const Settings& settings = spec_settings(host, role);
   for (const auto& [key, value] : settings) {
     if (!is_secure_key(role, key) || is_listener_list_key(key)) continue;  // see check_extra_listeners()
-    add_secure_finding(findings, {cmd::Level::kProblem, host.name,
-                                  fmt::format("{} cannot be set, because secure = true determines it", key),
-                                  "remove the key from cluster.toml"});
+    add_once(findings, Finding::problem("secure_key_set", host.name, {{"key", key}}));
   }
   const bool broker = role == Role::kBroker;
   const char* const enabling_key = broker ? "kz.metrics.port" : "metricsProvider.className";
   const char* const address_key = broker ? "kz.metrics.host" : "metricsProvider.httpHost";
   const std::string address = setting_value(settings, address_key).value_or(broker ? "127.0.0.1" : "");
   if (!settings.contains(enabling_key) || is_loopback(address)) return;
-  add_secure_finding(findings,
-                     {cmd::Level::kWarning, host.name,
-                      fmt::format("the metrics endpoint of {} has neither TLS nor authentication", enabling_key),
-                      fmt::format("restrict it with a firewall, or set {} = \"127.0.0.1\"", address_key)});
+  add_once(findings,
+           Finding::warning("metrics_unprotected", host.name, {{"key", enabling_key}, {"address_key", address_key}}));
 }
 
 }  // namespace
@@ -181,8 +171,8 @@ void make_secure(const HostSpec& host, Role role, Settings& settings) {
   make_zookeeper_secure(host, settings);
 }
 
-cmd::Findings check_secure_spec(const ClusterSpec& spec) {
-  cmd::Findings findings;
+Findings check_secure_spec(const ClusterSpec& spec) {
+  Findings findings;
   if (!spec.secure) return findings;
   for (const Role role : kRoles) {
     for (const HostSpec* host : hosts_with(spec, role)) check_secure_server(*host, role, findings);
@@ -191,19 +181,14 @@ cmd::Findings check_secure_spec(const ClusterSpec& spec) {
 }
 
 void check_secure_change(const ClusterSpec& spec, const HostSpec& host, const ServerFacts& server,
-                         const Release& target, cmd::Findings& findings) {
+                         const Release& target, Findings& findings) {
   const std::string where = "cluster " + spec.name;
-  const char* const remedy = "run `kz deploy stop` and then `kz deploy apply`; clients need new settings too";
   if (is_secure_release(host, target) != spec.secure) {
-    add_secure_finding(findings, {cmd::Level::kProblem, where, "a rollback cannot change `secure`",
-                                  fmt::format("set secure = {} in cluster.toml, {}", !spec.secure, remedy)});
+    add_once(findings, Finding::problem("rollback_changes_secure", where, {{"secure", spec.secure}}));
   } else if (server.running() && is_secure_release(host, *server.started) != spec.secure) {
-    add_secure_finding(findings,
-                       {cmd::Level::kProblem, where,
-                        fmt::format("secure cannot change to {} while servers are running", spec.secure), remedy});
+    add_once(findings, Finding::problem("secure_changes", where, {{"secure", spec.secure}}));
   } else if (!spec.secure && server.current && is_secure_release(host, *server.current)) {
-    add_secure_finding(findings, {cmd::Level::kWarning, where,
-                                  "without secure = true, anyone who can reach the cluster has full access", ""});
+    add_once(findings, Finding::warning("secure_removed", where));
   }
 }
 

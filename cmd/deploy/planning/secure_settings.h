@@ -7,9 +7,9 @@
 #include <string_view>
 #include <vector>
 
-#include "cmd/checks/finding.h"
 #include "cmd/deploy/model/certificate_requests.h"
 #include "cmd/deploy/model/facts.h"
+#include "core/findings/finding.h"
 
 namespace kz::deploy {
 
@@ -17,7 +17,7 @@ namespace kz::deploy {
 void make_secure(const HostSpec& host, Role role, Settings& settings);
 
 // Reports the keys of a secure spec that make_secure() would override, or that would weaken it.
-cmd::Findings check_secure_spec(const ClusterSpec& spec);
+Findings check_secure_spec(const ClusterSpec& spec);
 
 // Whether the release was rendered with secure = true.
 bool is_secure_release(const HostSpec& host, const Release& release);
@@ -25,7 +25,7 @@ bool is_secure_release(const HostSpec& host, const Release& release);
 // Reports a change of `secure` for an installed server. Secure and plaintext servers cannot talk to each other, so all
 // must be stopped first.
 void check_secure_change(const ClusterSpec& spec, const HostSpec& host, const ServerFacts& server,
-                         const Release& target, cmd::Findings& findings);
+                         const Release& target, Findings& findings);
 
 // The properties with which a host's agent connects to the INTERNAL listeners.
 Settings host_client_settings(const ClusterSpec& spec, const HostSpec& host);

@@ -23,70 +23,63 @@ namespace {
 
 constexpr const char* kWholeSpec = "cluster.toml";
 
-void check_host_pair(const ClusterSpec& spec, const HostSpec& a, const HostSpec& b, cmd::Findings& out) {
+void check_host_pair(const ClusterSpec& spec, const HostSpec& a, const HostSpec& b, Findings& out) {
   for (const Role role : kRoles) {
     if (&a == &b || !a.has(role) || !b.has(role) || server_id(a, role) != server_id(b, role)) continue;
-    out.push_back({cmd::Level::kProblem, b.name,
-                   fmt::format("{}-id {} is also the id of {}", role_name(role), server_id(b, role), a.name),
-                   "give each server its own id"});
+    out.push_back(Finding::problem("id_shared", b.name,
+                                   {{"role", role_name(role)}, {"id", server_id(b, role)}, {"other_host", a.name}}));
   }
   if (same_destination(a, b) || a.address == b.address) check_shared_ports(spec, a, b, out);
   if (same_destination(a, b)) check_shared_dirs(a, b, out);
 }
 
-void check_voter_count(const ClusterSpec& spec, cmd::Findings& out) {
+void check_voter_count(const ClusterSpec& spec, Findings& out) {
   const auto voters = std::ranges::count_if(hosts_with(spec, Role::kZooKeeper),
                                             [](const HostSpec* host) { return !host->zookeeper->observer; });
   if (voters == 0) {
-    out.push_back({cmd::Level::kProblem, kWholeSpec, "the cluster has no voting ZooKeeper server",
-                   "set zookeeper-id on one, three or five hosts"});
+    out.push_back(Finding::problem("no_voter", kWholeSpec));
   }
   cmd::check_ensemble_size(static_cast<size_t>(voters), kWholeSpec, out);
 }
 
-void check_rack_coverage(const ClusterSpec& spec, cmd::Findings& out) {
+void check_rack_coverage(const ClusterSpec& spec, Findings& out) {
   const std::vector<const HostSpec*> brokers = hosts_with(spec, Role::kBroker);
   std::vector<std::string> without;
   for (const HostSpec* host : brokers) {
     if (host->broker->rack.empty()) without.push_back(host->name);
   }
   if (without.empty() || without.size() == brokers.size()) return;
-  out.push_back({cmd::Level::kProblem, join(without, ", "),
-                 "other brokers have a rack and this one has none, so Kafka cannot assign replicas to new topics",
-                 "set rack on all brokers or on none"});
+  out.push_back(Finding::problem("rack_missing", join(without, ", ")));
 }
 
-void check_factors(const HostSpec& host, const config::KafkaConfig& config, size_t brokers, cmd::Findings& out) {
+void check_factors(const HostSpec& host, const config::KafkaConfig& config, size_t brokers, Findings& out) {
   const Settings& given = host.broker->settings;
   const bool capped =
       lower(setting_value(given, std::string(config::kCapInternalReplicationKey)).value_or("")) == "true";
-  const auto check_factor = [&](const char* key, int64_t factor, cmd::Level level, const char* effect) {
+  const auto check_factor = [&](const char* key, int64_t factor, Level level) {
     if (std::cmp_less_equal(factor, brokers)) return;
-    out.push_back({level, host.name,
-                   fmt::format("{} is {}, but the cluster has only {} broker{}, so {}", key, factor, brokers,
-                               brokers == 1 ? "" : "s", effect),
-                   fmt::format("set \"{}\" = {} in [kafka], or add brokers", key, brokers)});
+    out.push_back(
+        Finding::of(level, "factor_too_large", host.name, {{"key", key}, {"factor", factor}, {"count", brokers}}));
   };
   const auto check_min_isr = [&](const char* key, int64_t min_isr, const char* factor_key, int64_t factor) {
     if (min_isr < factor || min_isr <= 1) return;
     const bool never = min_isr > factor && !config.cap_min_insync_replicas;
-    const char* effect = never ? "fail" : "fail whenever one broker is down";
-    if (min_isr > factor && !never) effect = "get fewer copies than that";
-    out.push_back(
-        {never ? cmd::Level::kProblem : cmd::Level::kWarning, host.name,
-         fmt::format("{} is {} and {} is {}, so writes with acks=all {}", key, min_isr, factor_key, factor, effect),
-         fmt::format("keep {} below the replication factor", key)});
+    out.push_back(Finding::of(never ? Level::kProblem : Level::kWarning, "min_isr_too_large", host.name,
+                              {{"key", key},
+                               {"min_isr", min_isr},
+                               {"factor_key", factor_key},
+                               {"factor", factor},
+                               {"never", never},
+                               {"above", min_isr > factor}}));
   };
-  check_factor("default.replication.factor", config.default_replication_factor, cmd::Level::kProblem,
-               "topics cannot be created");
+  check_factor("default.replication.factor", config.default_replication_factor, Level::kProblem);
   check_min_isr("min.insync.replicas", config.min_insync_replicas, "default.replication.factor",
                 config.default_replication_factor);
   if (capped) return;
-  check_factor("offsets.topic.replication.factor", config.offsets_topic_replication_factor, cmd::Level::kProblem,
-               "consumer groups cannot work");
+  check_factor("offsets.topic.replication.factor", config.offsets_topic_replication_factor, Level::kProblem);
   // Many clusters never use transactions.
   check_factor("transaction.state.log.replication.factor", config.transaction_state_log_replication_factor,
-               cmd::Level::kWarning, "transactions cannot work");
+               Level::kWarning);
   if (given.contains("transaction.state.log.min.isr") || given.contains("transaction.state.log.replication.factor")) {
     check_min_isr("transaction.state.log.min.isr", config.transaction_state_log_min_isr,
                   "transaction.state.log.replication.factor", config.transaction_state_log_replication_factor);
@@ -94,7 +87,7 @@ void check_factors(const HostSpec& host, const config::KafkaConfig& config, size
 }
 
 // Loads the rendered configuration with the broker's own code.
-void check_broker_config(const ClusterSpec& spec, const HostSpec& host, cmd::Findings& out) {
+void check_broker_config(const ClusterSpec& spec, const HostSpec& host, Findings& out) {
   config::ServerProperties properties;
   properties.values = server_settings(spec, host, Role::kBroker);
   // Variables are resolved on the host, so a configuration that seems incomplete without them may still be valid.
@@ -103,12 +96,12 @@ void check_broker_config(const ClusterSpec& spec, const HostSpec& host, cmd::Fin
   std::erase_if(properties.values, [](const auto& entry) { return entry.first.starts_with("config.providers"); });
   const auto loaded = config::load_config(properties);
   if (!loaded) {
-    out.push_back({variables > 0 ? cmd::Level::kWarning : cmd::Level::kProblem, host.name,
-                   "the broker rejects its configuration: " + loaded.error().with_key(loaded.error().key),
-                   "correct the settings in [kafka]"});
+    out.push_back(Finding::of(variables > 0 ? Level::kWarning : Level::kProblem, "broker_config_rejected", host.name,
+                              {{"error", loaded.error().with_key(loaded.error().key)}}));
     return;
   }
-  for (const std::string& warning : loaded->warnings) out.push_back({cmd::Level::kWarning, host.name, warning, ""});
+  for (const std::string& warning : loaded->warnings)
+    out.push_back(error_finding(Level::kWarning, "config_warning", host.name, {warning}));
   if (variables == 0 || std::ranges::none_of(host.broker->settings, [](const auto& entry) {
         return entry.first.ends_with("replication.factor") && config::first_variable(entry.second);
       })) {
@@ -116,27 +109,26 @@ void check_broker_config(const ClusterSpec& spec, const HostSpec& host, cmd::Fin
   }
 }
 
-void check_zookeeper_config(const ClusterSpec& spec, const HostSpec& host, cmd::Findings& out) {
+void check_zookeeper_config(const ClusterSpec& spec, const HostSpec& host, Findings& out) {
   zk::ConfigSource source;  // without a name, because the line numbers of the rendered file would not help
   source.text = properties_text(server_settings(spec, host, Role::kZooKeeper));
   const auto parsed = zk::parse_zoo_config(source);
   if (!parsed) {
-    out.push_back({cmd::Level::kProblem, host.name, "ZooKeeper rejects its configuration: " + parsed.error().message,
-                   "correct the settings in [zookeeper]"});
+    out.push_back(Finding::problem("zookeeper_config_rejected", host.name, {{"error", parsed.error().message}}));
     return;
   }
   for (const std::string& notice : parsed->notices) {
-    out.push_back({cmd::Level::kWarning, host.name, notice, ""});
+    out.push_back(error_finding(Level::kWarning, "config_notice", host.name, {notice}));
   }
 }
 
 }  // namespace
 
-cmd::Findings merge_findings(cmd::Findings findings) {
-  cmd::Findings merged;
-  for (cmd::Finding& finding : findings) {
-    const auto same = std::ranges::find_if(merged, [&](const cmd::Finding& other) {
-      return other.level == finding.level && other.what == finding.what && other.remedy == finding.remedy;
+Findings merge_findings(Findings findings) {
+  Findings merged;
+  for (Finding& finding : findings) {
+    const auto same = std::ranges::find_if(merged, [&](const Finding& other) {
+      return other.level == finding.level && other.code == finding.code && other.arguments == finding.arguments;
     });
     if (same == merged.end()) {
       merged.push_back(std::move(finding));
@@ -144,12 +136,12 @@ cmd::Findings merge_findings(cmd::Findings findings) {
       same->where += ", " + finding.where;
     }
   }
-  std::ranges::stable_sort(merged, {}, &cmd::Finding::level);
+  std::ranges::stable_sort(merged, {}, &Finding::level);
   return merged;
 }
 
-cmd::Findings check_spec(const ClusterSpec& spec) {
-  cmd::Findings out = check_secure_spec(spec);
+Findings check_spec(const ClusterSpec& spec) {
+  Findings out = check_secure_spec(spec);
   check_extra_listeners(spec, out);
   for (size_t i = 0; i < spec.hosts.size(); ++i) {
     for (size_t k = i; k < spec.hosts.size(); ++k) check_host_pair(spec, spec.hosts[i], spec.hosts[k], out);
@@ -157,7 +149,7 @@ cmd::Findings check_spec(const ClusterSpec& spec) {
   check_voter_count(spec, out);
   check_rack_coverage(spec, out);
   // The servers would only repeat these problems in other words.
-  if (std::ranges::find(out, cmd::Level::kProblem, &cmd::Finding::level) != out.end()) return out;
+  if (std::ranges::find(out, Level::kProblem, &Finding::level) != out.end()) return out;
   for (const HostSpec& host : spec.hosts) {
     if (host.zookeeper) check_zookeeper_config(spec, host, out);
     if (host.broker) check_broker_config(spec, host, out);

@@ -5,7 +5,7 @@
 
 #include "cmd/checks/health_check.h"
 #include "cmd/cli/command_line.h"
-#include "cmd/cli/hint_target.h"
+#include "cmd/cli/command_target.h"
 #include "cmd/process/logging.h"
 #include "core/admin/diagnosis.h"
 
@@ -61,7 +61,7 @@ void print_offline_replicas(Tool& tool, const admin::ClusterStatus& s) {
     tool.out.line(std::to_string(replicated - kPartitionsShown) + " more partitions; `kz status -o json` lists all");
 }
 
-void print_status(Tool& tool, const admin::ClusterStatus& s, const std::vector<admin::Diagnosis>& problems) {
+void print_status(Tool& tool, const admin::ClusterStatus& s, const Findings& problems) {
   static constexpr Column kBrokers[] = {{"broker"},
                                         {"address"},
                                         {"rack"},
@@ -115,15 +115,14 @@ void print_status(Tool& tool, const admin::ClusterStatus& s, const std::vector<a
   if (!s.reassigning.empty()) {
     tool.out.line("reassigning " + counted(s.reassigning.size(), " partition") + ": `kz reassign-partitions --list`");
   }
-  for (const auto& p : problems) {
-    put_toned(tool.out, Tone::kBad, p.message);
-    tool.out.line("\n  " + with_target(tool.invocation, tool.options, p.advice));
-  }
-  const std::vector<admin::Diagnosis> warnings = admin::find_warnings_and_skipped_checks(s);
-  for (const auto& w : warnings) {
-    put_toned(tool.out, Tone::kWarning, "warning: " + w.message);
-    tool.out.line(w.advice.empty() ? "" : "\n  " + with_target(tool.invocation, tool.options, w.advice));
-  }
+  const auto print = [&](const Finding& finding, Tone tone, const char* prefix) {
+    const RenderedFinding text = finding.render(for_target(target_words(tool.invocation, tool.options)));
+    put_toned(tool.out, tone, prefix + text.message);
+    tool.out.line(text.remedy.empty() ? "" : "\n  " + text.remedy);
+  };
+  const Findings warnings = admin::find_warnings_and_skipped_checks(s);
+  for (const Finding& problem : problems) print(problem, Tone::kBad, "");
+  for (const Finding& warning : warnings) print(warning, Tone::kWarning, "warning: ");
   if (problems.empty() && warnings.empty()) {
     put_toned(tool.out, Tone::kGood, "no problems found");
     tool.out.put("\n");
@@ -136,15 +135,10 @@ std::expected<int, ToolError> show_status(Tool& tool) {
   if (tool.format <= Format::kWide) {
     print_status(tool, status, problems);
   } else {
-    json::value document = json::value_from(status);
+    json::value document = admin::status_json(status, for_target(target_words(tool.invocation, tool.options)));
     const auto [topics, partitions] = shown_counts(tool, status);
     document.as_object()["topics"] = topics;
     document.as_object()["partitions"] = partitions;
-    for (const char* list : {"problems", "warnings"}) {
-      for (json::value& entry : document.at(list).as_array()) {
-        entry.at("remedy") = with_target(tool.invocation, tool.options, std::string(entry.at("remedy").as_string()));
-      }
-    }
     print_document(tool.out, tool.format, document);
   }
   return problems.empty() ? 0 : 1;

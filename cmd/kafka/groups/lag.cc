@@ -14,7 +14,7 @@
 
 #include "cmd/checks/health_check.h"
 #include "cmd/cli/command_line.h"
-#include "cmd/cli/hint_target.h"
+#include "cmd/cli/command_target.h"
 #include "cmd/kafka/common/left_out.h"
 #include "cmd/kafka/groups/consumer_groups.h"
 #include "cmd/process/logging.h"
@@ -151,25 +151,24 @@ Done check_lag_permissions(AdminSession& session, const std::vector<admin::Group
                                    .groups = groups.empty() && !session.run(admin::may_describe_groups)});
   if (!problem) return {};
   return std::unexpected(
-      ToolError("org.apache.kafka.common.errors.AuthorizationException", problem->message, problem->advice));
+      ToolError("org.apache.kafka.common.errors.AuthorizationException", problem->message(), problem->remedy()));
 }
 
 // Fails if some groups have no coordinator.
 Done check_coordinators(const admin::ClusterStatus& cluster) {
   const auto problem = admin::diagnose_coordinators(cluster);
   if (!problem) return {};
-  return std::unexpected(
-      ToolError("org.apache.kafka.common.errors.CoordinatorNotAvailableException", problem->message, problem->advice));
+  return std::unexpected(ToolError("org.apache.kafka.common.errors.CoordinatorNotAvailableException",
+                                   problem->message(), problem->remedy()));
 }
 
 void print_lag_warnings(Tool& tool, const std::vector<admin::GroupRecordLag>& measured, admin::ClusterStatus cluster) {
   cluster.stall_window = stalled_after(tool.options);
   cluster.record_group_progress(tool.session.run(
       [&](admin::Client& client) { return admin::check_group_progress(client, measured, cluster.stall_window); }));
-  for (const admin::Diagnosis& warning : admin::find_warnings_and_skipped_checks(cluster)) {
-    const std::string text =
-        "warning: " + warning.message +
-        (warning.advice.empty() ? "" : "\n  " + with_target(tool.invocation, tool.options, warning.advice));
+  for (const Finding& finding : admin::find_warnings_and_skipped_checks(cluster)) {
+    const RenderedFinding warning = finding.render(for_target(target_words(tool.invocation, tool.options)));
+    const std::string text = "warning: " + warning.message + (warning.remedy.empty() ? "" : "\n  " + warning.remedy);
     if (tool.options.has("watch")) {
       tool.print_notice(text);  // a part of the screen
     } else {

@@ -16,12 +16,9 @@ namespace {
 constexpr const char* kRetentionHistoryFile = "/.kz_retention";
 
 StalledWork outdated_retention_stall(const TopicPartition& tp, const CommandWords& options) {
-  return {StalledWork::Kind::kRetention,
-          tp,
-          {Level::kWarning,
-           "retention_outdated",
-           "",
-           {{"topic", tp.topic}, {"options", boost::json::value_from(options)}}}};
+  return {
+      StalledWork::Kind::kRetention, tp,
+      Finding::warning("retention_outdated", "", {{"topic", tp.topic}, {"options", boost::json::value_from(options)}})};
 }
 
 }  // namespace

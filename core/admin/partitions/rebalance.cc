@@ -38,7 +38,7 @@ Task<AdminResult<void>> check_nothing_set_aside(Client& client, std::vector<Brok
       if (found == dir.stalled.end()) continue;
       co_return std::unexpected(
           AdminError::illegal_state(fmt::format("broker {} may have the only copy of some records: {}. First, {}",
-                                                entry.first, found->problem, found->advice)));
+                                                entry.first, found->finding.message(), found->finding.remedy())));
     }
   }
   co_return AdminResult<void>();

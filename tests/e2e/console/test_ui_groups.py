@@ -186,10 +186,11 @@ def test_a_reset_names_a_partition_that_does_not_exist(cluster, api, topic):
     cluster.tool(*reset, topic, "--to", "2024-05-01 16:30:45", check=0)
 
 
-
 def test_a_group_that_keeps_rebalancing(cluster, api, topic):
     def warnings(status):
-        return [w["arguments"] for w in status["warnings"] if w["code"] == "group_rebalancing" and topic in w["warning"]]
+        return [
+            w["arguments"] for w in status["warnings"] if w["code"] == "group_rebalancing" and topic in w["warning"]
+        ]
 
     def settle(*members):
         def is_settled():

@@ -2,6 +2,7 @@
 for disks."""
 
 import contextlib
+import json
 import time
 import urllib.request
 
@@ -35,6 +36,8 @@ def test_a_future_timestamp_that_stops_retention_is_reported(kz, tmp_path):
         )
         kzlib.wait_for("the warning", lambda: f"Stalled background work: {problem}" in broker.process.output())
         assert f"broker 0: {problem}" in cluster.tool("status", check=0).stdout
+        warnings = json.loads(cluster.tool("status", "-o", "json", check=0).stdout)["warnings"]
+        assert [w["arguments"]["timestamp"] for w in warnings if w["code"] == "retention_stalled"] == [microseconds]
         with urllib.request.urlopen(f"http://127.0.0.1:{metrics_port}/metrics") as response:
             assert f'\nkz_stalled_work{{logDirectory="{broker.data}",work="retention"}} 1\n' in response.read().decode()
         assert broker.process.output().count("Stalled background work") == 1

@@ -17,14 +17,14 @@ AddressFacts there(const char* host, uint16_t port, PeerService response) {
 std::string problems(const Findings& findings) {
   std::string out;
   for (const Finding& f : findings) {
-    if (f.level == Level::kProblem) out += f.where + ": " + f.what + "\n";
+    if (f.level == Level::kProblem) out += f.where + ": " + f.message() + "\n";
   }
   return out;
 }
 
 const Finding* finding_of(const Findings& findings, std::string_view text) {
   for (const Finding& f : findings) {
-    if (f.what.find(text) != std::string::npos) return &f;
+    if (f.message().find(text) != std::string::npos) return &f;
   }
   return nullptr;
 }
@@ -120,8 +120,8 @@ TEST_CASE("known log errors map to a cause and a remedy") {
     CAPTURE(k.line);
     const Findings found = known_errors_in(k.line, "");
     REQUIRE(found.size() == 1);
-    CHECK(found[0].what.find(k.cause) != std::string::npos);
-    CHECK(found[0].remedy.find(k.remedy) != std::string::npos);
+    CHECK(found[0].message().find(k.cause) != std::string::npos);
+    CHECK(found[0].remedy().find(k.remedy) != std::string::npos);
   }
 }
 
@@ -142,7 +142,7 @@ TEST_CASE("removed records remain a problem after the broker has started") {
     const Findings found = known_errors_in(line + "\nstarted (kafka.server.KafkaServer)\n", "server.log");
     REQUIRE(found.size() == 1);
     CHECK(found[0].level == Level::kProblem);
-    CHECK(found[0].remedy.contains("kz set-aside"));
+    CHECK(found[0].remedy().contains("kz set-aside"));
   }
 }
 
@@ -158,8 +158,8 @@ TEST_CASE("a pasted message always gets an explanation") {
   // Protocol errors without a specific entry use Kafka's default message.
   const Findings by_name = explain_message("org.apache.kafka.common.errors.InvalidPartitionsException");
   REQUIRE(by_name.size() == 1);
-  CHECK(by_name[0].what == "Number of partitions is below 1");
-  CHECK(explain_message("INVALID_PARTITIONS")[0].what == by_name[0].what);
+  CHECK(by_name[0].message() == "Number of partitions is below 1");
+  CHECK(explain_message("INVALID_PARTITIONS")[0].message() == by_name[0].message());
   CHECK(explain_message("foo bar")[0].level == Level::kNote);
   CHECK(names_error("OOMKilled"));
   CHECK(names_error("LEADER_NOT_AVAILABLE"));
@@ -169,13 +169,13 @@ TEST_CASE("a pasted message always gets an explanation") {
 }
 
 TEST_CASE("DNS failures, refused connections and firewalls are distinguished") {
-  CHECK(address_findings({{gone("h", 1, Errc::kRefused), true}})[0].remedy.starts_with(
+  CHECK(address_findings({{gone("h", 1, Errc::kRefused), true}})[0].remedy().starts_with(
       "if Kafka or ZooKeeper is running,"));
-  CHECK(unreachable_finding(gone("h", 9092, Errc::kResolve), "Kafka").remedy.find("/etc/hosts") != std::string::npos);
-  CHECK(unreachable_finding(gone("h", 9092, Errc::kRefused), "Kafka").what.find("nothing is listening") !=
+  CHECK(unreachable_finding(gone("h", 9092, Errc::kResolve), "Kafka").remedy().find("/etc/hosts") != std::string::npos);
+  CHECK(unreachable_finding(gone("h", 9092, Errc::kRefused), "Kafka").message().find("nothing is listening") !=
         std::string::npos);
-  CHECK(unreachable_finding(gone("h", 9092, Errc::kUnreachable), "Kafka").what == "no route to host");
-  CHECK(unreachable_finding(gone("h", 9092, Errc::kTimeout), "Kafka").what == "connection timed out");
+  CHECK(unreachable_finding(gone("h", 9092, Errc::kUnreachable), "Kafka").message() == "no route to host");
+  CHECK(unreachable_finding(gone("h", 9092, Errc::kTimeout), "Kafka").message() == "connection timed out");
   // The host responds on another port, so a firewall is the cause.
   const Findings firewall =
       address_findings({{there("h", 2181, PeerService::kZooKeeper), true}, {gone("h", 9092, Errc::kTimeout), true}});
@@ -274,10 +274,10 @@ TEST_CASE("the cause of a cluster id mismatch comes before the start-up error") 
   facts.start.errors = {"The Cluster ID doesn't match"};
   const Findings wiped = broker_file_findings(facts);
   REQUIRE(wiped.size() == 2);
-  CHECK(wiped[0].what.starts_with("ZooKeeper has no data for cluster two"));
-  CHECK(wiped[0].remedy.contains("restore ZooKeeper's old dataDir"));
+  CHECK(wiped[0].message().starts_with("ZooKeeper has no data for cluster two"));
+  CHECK(wiped[0].remedy().contains("restore ZooKeeper's old dataDir"));
   facts.registry->other_clusters = {{"/kafka", "two", {}}};
-  CHECK(broker_file_findings(facts)[0].remedy == "set zookeeper.connect=z:2181/kafka");
+  CHECK(broker_file_findings(facts)[0].remedy() == "set zookeeper.connect=z:2181/kafka");
 }
 
 TEST_CASE("doctor reports a full disk, an unreachable ZooKeeper and misspelled keys") {
@@ -296,7 +296,7 @@ TEST_CASE("doctor reports a full disk, an unreachable ZooKeeper and misspelled k
 
 TEST_CASE("a check of a cluster that could not run is a problem") {
   ClusterFacts facts = one_broker();
-  facts.status.skipped_checks = {"min.insync.replicas: not authorized"};
+  facts.status.record_skipped_check("min_isr", "not authorized");
   CHECK(problems(cluster_findings(facts)) == "cluster c: could not check min.insync.replicas: not authorized\n");
 }
 

@@ -46,7 +46,8 @@ Findings unreachable_findings(const ApiError& error, const std::vector<AddressFa
   std::vector<ProbedAddress> probed;
   for (const AddressFacts& facts : addresses) probed.push_back({facts});
   Findings out = address_findings(probed);
-  out.insert(out.begin(), {Level::kProblem, "", error.message, error.hint});
+  out.insert(out.begin(), error_finding(Level::kProblem, "cluster_unreachable", "",
+                                        {.message = error.message, .remedy = error.hint}));
   return out;
 }
 
@@ -180,7 +181,7 @@ Task<ApiResult<Findings>> Cluster::fetch_findings() {
       facts.status = **fetched;
       facts.settings = co_await admin::fetch_broker_settings(reader_, *reached, checked_settings());
     } else {
-      facts.status.skipped_checks.push_back("topics, disks and groups: " + fetched.error().message);
+      facts.status.record_skipped_check("status", fetched.error().message);
     }
   }
   Findings out = cluster_findings(facts);
@@ -306,6 +307,12 @@ ShellCommand Cluster::command(std::string_view tool) const {
   ShellCommand out = ShellCommand("kz").word(tool).option("--bootstrap-server", settings.bootstrap_servers);
   if (!settings.command_config.empty()) out.option("--command-config", settings.command_config);
   return out;
+}
+
+CompleteCommand Cluster::target() const {
+  if (settings.is_context) return for_target({"--context", settings.name});
+  if (settings.command_config.empty()) return for_target({"-b", settings.bootstrap_servers});
+  return for_target({"-b", settings.bootstrap_servers, "--command-config", settings.command_config});
 }
 
 ShellCommand Cluster::zookeeper_command() const { return ShellCommand("kz zk-cli -server").word(session_connect_); }

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "cmd/checks/finding.h"
+#include "cmd/cli/command_target.h"
 #include "cmd/schemas/schema_store.h"
 #include "cmd/ui/api/common/cached.h"
 #include "cmd/ui/api/common/fair_workers.h"
@@ -18,6 +18,7 @@
 #include "cmd/ui/api/common/workers.h"
 #include "core/admin/health.h"
 #include "core/admin/throughput.h"
+#include "core/findings/finding.h"
 #include "net/connector.h"
 
 namespace kz::cmd::ui {
@@ -66,6 +67,8 @@ class Cluster {
   ShellCommand zookeeper_command() const;
   // The start of a command line that runs a tool against this cluster.
   ShellCommand command(std::string_view tool) const;
+  // Makes the commands of a finding run against this cluster.
+  CompleteCommand target() const;
   // Discards the shared results after a change.
   void invalidate();
   // Ends the ZooKeeper session if no request has used it since the previous call.

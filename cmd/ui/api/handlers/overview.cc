@@ -18,9 +18,7 @@ constexpr Duration kReplicaPollInterval = ms(500), kFailurePause = ms(1000);
 
 json::value text_or_null(const std::string& text) { return text.empty() ? json::value() : json::value(text); }
 
-json::value broker_rows(const admin::ClusterStatus& metadata) {
-  return json::value_from(metadata).as_object()["brokers"];
-}
+json::value broker_rows(const admin::ClusterStatus& metadata) { return admin::status_json(metadata)["brokers"]; }
 
 json::object log_dir_row(BrokerId id, const admin::LogDirDescription& dir) {
   json::object row = json::value_from(admin::LogDirRow{id, dir}).as_object();
@@ -139,7 +137,7 @@ Response get_cluster(Call& call) {
 Response get_status(Call& call) {
   KZ_CO_RETURN_IF_ERROR(call.check_input());
   KZ_CO_TRY(const auto status, co_await call.cluster->status.get());
-  json::object out = json::value_from(*status).as_object();
+  json::object out = admin::status_json(*status, call.cluster->target());
   out["groups"].as_array().resize(std::min(status->groups.size(), kStatusGroupsMax));
   out["group_count"] = status->groups.size();
   co_return std::move(out);
@@ -149,9 +147,7 @@ Response get_findings(Call& call) {
   KZ_CO_RETURN_IF_ERROR(call.check_input());
   KZ_CO_TRY(const auto findings, co_await call.cluster->findings.get());
   json::array rows;
-  for (const Finding& f : *findings)
-    rows.push_back(
-        json::object{{"level", level_name(f.level)}, {"where", f.where}, {"finding", f.what}, {"remedy", f.remedy}});
+  for (const Finding& f : *findings) rows.push_back(f.to_json("finding", call.cluster->target()));
   co_return std::move(rows);
 }
 

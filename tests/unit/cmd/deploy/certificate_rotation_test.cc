@@ -29,7 +29,7 @@ struct SilentFrontend : Frontend {
   void progress(const std::string&) override {}
   void completed(const std::string&) override {}
   void print(const std::string&) override {}
-  void print_findings(const cmd::Findings&) override {}
+  void print_findings(const Findings&) override {}
   Fallible<void> confirm(const std::string&, const std::string&) override { return {}; }
 };
 

@@ -68,8 +68,8 @@ void set_life(CertificateFacts& files, int64_t total_days, int64_t days) {
 
 std::string summary(const CertificatePlan& plan) {
   std::vector<std::string> parts;
-  for (const cmd::Finding& finding : plan.findings) {
-    if (finding.level == cmd::Level::kProblem) return "problem: " + finding.what;
+  for (const Finding& finding : plan.findings) {
+    if (finding.level == Level::kProblem) return "problem: " + finding.message();
   }
   if (plan.new_generation) parts.push_back(fmt::format("create ca{} on {}", *plan.new_generation, plan.issuer_host));
   std::vector<std::string> trusted;
@@ -83,7 +83,7 @@ std::string summary(const CertificatePlan& plan) {
   for (const CertificateIssue& issue : plan.issues) hosts += issue.host;
   if (!hosts.empty()) parts.push_back(fmt::format("{} from {}", hosts, plan.new_generation ? "new" : plan.issuer));
   if (plan.drop_old) parts.emplace_back("drop");
-  for (const cmd::Finding& finding : plan.findings) parts.push_back("warning: " + finding.what.substr(0, 17));
+  for (const Finding& finding : plan.findings) parts.push_back("warning: " + finding.message().substr(0, 17));
   return fmt::format("{}", fmt::join(parts, "; "));
 }
 

@@ -144,7 +144,7 @@ class FakeCluster::FakeAgent final : public Agent {
   static LogChunk handle(const ReadLog&) { return {.text = "the last line of the log\n"}; }
   static IsrRecord handle(const RecordIsr&) { return {}; }
 
-  static cmd::Findings handle(const CheckSandbox&) { return {}; }
+  static Findings handle(const CheckSandbox&) { return {}; }
   Done handle(const PrepareHost& request) {
     host_.members = request.members;
     if (FakeDisk& disk = host_.disks.at(Role::kZooKeeper); spec_.zookeeper && !disk.stored_id)
@@ -492,9 +492,9 @@ void FakeCluster::print(const std::string& text) {
   output += text + "\n";
 }
 
-void FakeCluster::print_findings(const cmd::Findings& findings) {
+void FakeCluster::print_findings(const Findings& findings) {
   printed_findings.insert(printed_findings.end(), findings.begin(), findings.end());
-  for (const cmd::Finding& finding : findings) print(finding.where + ": " + finding.what);
+  for (const Finding& finding : findings) print(finding.where + ": " + finding.message());
 }
 
 Fallible<void> FakeCluster::confirm(const std::string& question, const std::string& required_reply) {

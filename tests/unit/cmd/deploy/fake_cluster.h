@@ -104,7 +104,7 @@ class FakeCluster : public Frontend {
   std::vector<std::string> violations;
   std::vector<std::string> questions;
   std::string output;
-  cmd::Findings printed_findings;
+  Findings printed_findings;
 
   int64_t monotonic_ms() override;
   int64_t unix_ms() override { return 1'700'000'000'000 + monotonic_ms(); }
@@ -113,7 +113,7 @@ class FakeCluster : public Frontend {
   void progress(const std::string&) override {}
   void completed(const std::string& line) override { print(line); }
   void print(const std::string& text) override;
-  void print_findings(const cmd::Findings& findings) override;
+  void print_findings(const Findings& findings) override;
   Fallible<void> confirm(const std::string& question, const std::string& required_reply) override;
 
  private:

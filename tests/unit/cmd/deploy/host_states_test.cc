@@ -88,10 +88,10 @@ struct Operator : FakeCluster {
   // Runs the command until it succeeds. After each failure, does what the first problem advises.
   void follow(std::string command) {
     for (Fallible<int> result = run(command); !result; result = run(command)) {
-      const auto problem = std::ranges::find(printed_findings, cmd::Level::kProblem, &cmd::Finding::level);
-      const bool found = problem != printed_findings.end() && !problem->remedy.empty();
-      const std::string remedy = found ? problem->remedy : result.error().remedy;
-      const std::string subject = found ? problem->where + problem->what : result.error().what();
+      const auto problem = std::ranges::find(printed_findings, Level::kProblem, &Finding::level);
+      const bool found = problem != printed_findings.end() && !problem->remedy().empty();
+      const std::string remedy = found ? problem->remedy() : result.error().remedy;
+      const std::string subject = found ? problem->where + problem->message() : result.error().what();
       transcript += "hint: " + remedy + "\n";
       REQUIRE_MESSAGE(remedies_left-- > 0, "the remedies lead in a circle:\n", transcript);
       if (remedy.contains("move the old data away")) {

@@ -522,7 +522,7 @@ TEST_CASE("ZooKeeper's addresses do not change one at a time while the host of a
   cluster.spec.hosts.at(0).zookeeper->settings["clientPortAddress"] = "10.2.0.1";
   const ClusterSpec changed = cluster.spec;
   CHECK(cluster.apply().contains("while h4 is unreachable"));
-  CHECK(cluster.printed_findings.back().remedy.contains("give ZooKeeper on h1 its installed address"));
+  CHECK(cluster.printed_findings.back().remedy().contains("give ZooKeeper on h1 its installed address"));
   CHECK(cluster.events() == "");
 
   SUBCASE("the host comes back") { cluster.hosts["h4"].reachable = true; }
@@ -594,7 +594,7 @@ TEST_CASE("remove rejects a file with another change, until that is applied or u
   SUBCASE("another ZooKeeper id") { cluster.spec.hosts[3].zookeeper->id = 9, expected = "server.4", applies = false; }
   SUBCASE("a missing role") { cluster.spec.hosts[3].broker.reset(), expected = "has no broker-id", applies = false; }
   std::string failed = cluster.remove("h4");
-  for (const cmd::Finding& finding : cluster.printed_findings) failed += finding.remedy;
+  for (const Finding& finding : cluster.printed_findings) failed += finding.remedy();
   CHECK_MESSAGE(failed.contains(expected), failed);
   CHECK(cluster.events() == "");
 
@@ -716,7 +716,7 @@ TEST_CASE("a new broker does not start with the dynamic settings of an earlier o
     cluster.set(Role::kBroker, "log.retention.ms", "6");
     cluster.take_events();
     CHECK(cluster.apply().contains("of an earlier broker"));
-    CHECK(cluster.printed_findings.back().remedy.starts_with("put its value into cluster.toml, or delete it"));
+    CHECK(cluster.printed_findings.back().remedy().starts_with("put its value into cluster.toml, or delete it"));
     CHECK(!cluster.events("start").contains("broker"));
   }
 
@@ -730,7 +730,7 @@ TEST_CASE("the only remedy for an inherited password is to delete it") {
   Settings& overrides = cluster.hosts["h4"].servers.at(Role::kBroker).overrides;
   overrides["listener.name.ssl.ssl.key.password"] = "";
   CHECK(cluster.apply().contains("ssl.key.password of an earlier broker"));
-  CHECK(cluster.printed_findings.back().remedy.starts_with("delete it with"));
+  CHECK(cluster.printed_findings.back().remedy().starts_with("delete it with"));
   overrides.clear();
   CHECK(cluster.apply() == "");
 }

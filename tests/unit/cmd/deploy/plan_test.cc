@@ -189,10 +189,10 @@ TEST_CASE("a dynamic setting that hides a key is named, and blocks a change of t
       cluster.broker("a").broker_overrides["leader.replication.throttled.rate"] = "1";
       (of_all ? cluster.broker("a").cluster_overrides : cluster.broker("a").broker_overrides)[c.key] = c.value;
 
-      const cmd::Findings findings = cluster.plan().findings;
+      const Findings findings = cluster.plan().findings;
       REQUIRE(findings.size() == 1);
       CHECK(finding_lines(findings).starts_with(c.expected));
-      CHECK(findings[0].remedy.ends_with(
+      CHECK(findings[0].remedy().ends_with(
           fmt::format("{} --delete-config {}`", of_all ? "--entity-default" : "--entity-name 1", c.key)));
     }
   }
@@ -220,9 +220,9 @@ TEST_CASE("a dynamic setting of all brokers is named once, with the remedy that 
     cluster.server({stopped, Role::kBroker}).started.reset();
     for (const char* host : {"a", "b", "c"}) cluster.broker(host).cluster_overrides["log.retention.ms"] = "7";
 
-    const cmd::Findings findings = cluster.plan().findings;
+    const Findings findings = cluster.plan().findings;
     REQUIRE(findings.size() == 1);
-    CHECK(findings[0].remedy.starts_with("without it, the broker uses log.retention.ms=5 until it restarts"));
+    CHECK(findings[0].remedy().starts_with("without it, the broker uses log.retention.ms=5 until it restarts"));
   }
 }
 
@@ -304,7 +304,7 @@ TEST_CASE("the ports between ZooKeeper servers change only while the whole ensem
     ModelCluster cluster(three_hosts());
     cluster.edit(text);
     for (const char* host : {"c", "b", "a"}) {
-      const cmd::Findings findings = cluster.plan().findings;
+      const Findings findings = cluster.plan().findings;
       CHECK(findings.size() == 1);
       CHECK_CONTAINS_TEXT(finding_lines(findings), "problem ZooKeeper: " + ports + " cannot change in a rolling");
       cluster.server({host, Role::kZooKeeper}).started.reset();

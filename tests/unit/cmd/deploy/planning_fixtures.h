@@ -58,10 +58,10 @@ inline ClusterFacts bare_hosts(const ClusterSpec& spec) {
 }
 
 // One line for each finding: "LEVEL WHERE: WHAT; REMEDY".
-inline std::string finding_lines(const cmd::Findings& findings) {
+inline std::string finding_lines(const Findings& findings) {
   std::string out;
-  for (const cmd::Finding& f : findings) {
-    out += std::string(cmd::level_name(f.level)) + " " + f.where + ": " + f.what + "; " + f.remedy + "\n";
+  for (const Finding& f : findings) {
+    out += std::string(level_name(f.level)) + " " + f.where + ": " + f.message() + "; " + f.remedy() + "\n";
   }
   return out;
 }

@@ -11,7 +11,7 @@
 namespace kz::deploy::fixtures {
 namespace {
 
-void check_only_finding(const cmd::Findings& findings, const std::string& expected) {
+void check_only_finding(const Findings& findings, const std::string& expected) {
   CHECK_MESSAGE(findings.size() == (expected.empty() ? 0 : 1), finding_lines(findings));
   CHECK_CONTAINS_TEXT(finding_lines(findings), expected);
 }
@@ -247,9 +247,9 @@ TEST_CASE("a pseudo cluster needs no root, and /tmp is only a warning") {
       host.open_files_max = 4096;
     }
     facts.hosts["node2"].clock_offset_ms = 5000;  // a slow response
-    const cmd::Findings findings = check_hosts(spec, facts);
+    const Findings findings = check_hosts(spec, facts);
     CHECK(findings.size() == (dir == "/tmp/demo" ? 6 : 0));
-    CHECK(std::ranges::count(findings, cmd::Level::kProblem, &cmd::Finding::level) == 0);
+    CHECK(std::ranges::count(findings, Level::kProblem, &Finding::level) == 0);
   }
 }
 

@@ -35,10 +35,10 @@ TEST_CASE("a cluster with a nearly full disk is healthy, and gets a warning") {
   ClusterStatus s = two_brokers();
   s.log_dirs = {{1, "/a", false, 89}, {1, "/b", false, 90}, {2, "/c", false, 99}};
   CHECK(find_problems(s).empty());
-  const std::vector<admin::Diagnosis> warnings = admin::find_warnings(s);
+  const Findings warnings = admin::find_warnings(s);
   REQUIRE(warnings.size() == 2);
-  CHECK(warnings[0].message == "the disk of log directory /b on broker 1 is 90% full");
-  CHECK(warnings[1].message == "the disk of log directory /c on broker 2 is 99% full");
+  CHECK(warnings[0].message() == "the disk of log directory /b on broker 1 is 90% full");
+  CHECK(warnings[1].message() == "the disk of log directory /c on broker 2 is 99% full");
 }
 
 TEST_CASE("each problem comes with advice") {
@@ -51,7 +51,7 @@ TEST_CASE("each problem comes with advice") {
   s.log_dirs = {{1, "/data", false, 100}, {1, "/more", true, std::nullopt}, {1, "/fine", false, 20}};
   s.zookeeper = {{"z1:2181", "leader"}, {"z2:2181", ""}};
   std::vector<std::string> what;
-  for (const admin::Diagnosis& p : find_problems(s)) what.push_back(p.message);
+  for (const Finding& p : find_problems(s)) what.push_back(p.message());
   CHECK(what == std::vector<std::string>{
                     "ZooKeeper at z2:2181 does not respond", "broker 2 is down",
                     "the disk of log directory /data on broker 1 is 100% full",
@@ -59,11 +59,11 @@ TEST_CASE("each problem comes with advice") {
                     "1 partition is under min ISR (min.insync.replicas): u-0; writes with acks=all are rejected, "
                     "and consumers do not see other new records",
                     "1 partition is under-replicated: t-0"});
-  CHECK(find_problems(s)[4].advice.starts_with("start broker 2; no replica is available"));
+  CHECK(find_problems(s)[4].remedy().starts_with("start broker 2; no replica is available"));
   s.topics["t"].partitions[1] = partition_of(-1, {1, 2, 3}, {2});
-  CHECK(find_problems(s)[4].advice.starts_with("start broker 2, or accept data loss"));  // 3 was not in sync
+  CHECK(find_problems(s)[4].remedy().starts_with("start broker 2, or accept data loss"));  // 3 was not in sync
   s.topics["t"].partitions[1] = partition_of(-1, {1, 2, 3}, {2, 3});
-  CHECK(find_problems(s)[4].advice.starts_with("start brokers 2, 3, or"));
+  CHECK(find_problems(s)[4].remedy().starts_with("start brokers 2, 3, or"));
 }
 
 TEST_CASE("an unclean election is suggested only if no ISR member is about to be elected") {
@@ -71,19 +71,20 @@ TEST_CASE("an unclean election is suggested only if no ISR member is about to be
   s.brokers.erase(2);
   s.topics["t"].partitions[0] = partition_of(-1, {1, 2}, {1, 2});
   s.offline_partitions = {admin::offline_partition({"t", 0}, s.topics["t"].partitions[0], s.brokers)};
-  CHECK(find_problems(s).back().advice.starts_with("the controller has not elected"));  // it has postponed the failover
+  CHECK(
+      find_problems(s).back().remedy().starts_with("the controller has not elected"));  // it has postponed the failover
 
   s.offline_partitions[0][1].waits_indefinitely = true;
-  CHECK(find_problems(s).back().advice.starts_with("start broker 2, or accept data loss"));
+  CHECK(find_problems(s).back().remedy().starts_with("start broker 2, or accept data loss"));
 }
 
 TEST_CASE("a follower with a failed log directory is not blamed on the network") {
   ClusterStatus s = two_brokers();
   s.topics["t"].partitions[0] = partition_of(1, {1, 2}, {1});
-  CHECK(find_problems(s)[0].message.starts_with("broker 2 is running, but is not in sync"));
+  CHECK(find_problems(s)[0].message().starts_with("broker 2 is running, but is not in sync"));
 
   s.log_dirs = {{2, "/data", true, std::nullopt}};
-  for (const admin::Diagnosis& problem : find_problems(s)) CHECK(!problem.advice.contains("connection"));
+  for (const Finding& problem : find_problems(s)) CHECK(!problem.remedy().contains("connection"));
 }
 
 TEST_CASE("only adding replicas may be out of sync during a reassignment") {
@@ -102,34 +103,34 @@ TEST_CASE("min.insync.replicas above the replication factor is reported separate
   CHECK(find_problems(s).empty());
   s.min_isr["t"] = 3;
   REQUIRE(find_problems(s).size() == 1);
-  CHECK(find_problems(s)[0].message ==
+  CHECK(find_problems(s)[0].message() ==
         "1 partition is assigned fewer replicas than min.insync.replicas: t-0; writes with acks=all get fewer "
         "copies than that, or are rejected if inter.broker.protocol.version is below 3.7");
-  CHECK(find_problems(s)[0].advice.starts_with("lower the setting with `kz configs set t min.insync.replicas="));
+  CHECK(find_problems(s)[0].remedy().starts_with("lower the setting with `kz configs set t min.insync.replicas="));
 
   // Adding replicas first would stop those writes until the new replicas have caught up.
   ClusterStatus one_replica = two_brokers();
   one_replica.min_isr["t"] = 2;
   one_replica.topics["t"].partitions[0] = partition_of(1, {1}, {1});
-  CHECK(find_problems(one_replica).at(0).advice.starts_with("lower the setting"));
-  CHECK(find_problems(one_replica).at(0).advice.contains("then add replicas"));
+  CHECK(find_problems(one_replica).at(0).remedy().starts_with("lower the setting"));
+  CHECK(find_problems(one_replica).at(0).remedy().contains("then add replicas"));
 
   // Without one of its replicas, the partition rejects these writes with every protocol version.
   s.topics["t"].partitions[0] = partition_of(1, {1, 2}, {1});
-  CHECK(find_problems(s).back().message.starts_with("1 partition is under min ISR"));
+  CHECK(find_problems(s).back().message().starts_with("1 partition is under min ISR"));
 }
 
 TEST_CASE("missing permissions and controller errors are reported as problems") {
   ClusterStatus s = two_brokers();
   s.missing_permissions = {.cluster = true, .topics = false, .groups = true};
   REQUIRE(find_problems(s).size() == 1);
-  CHECK(find_problems(s)[0].message.starts_with("this user lacks the Describe permission on the cluster, groups"));
-  CHECK(find_problems(s)[0].advice.find("--operation Describe --cluster --group '*'`") != std::string::npos);
+  CHECK(find_problems(s)[0].message().starts_with("this user lacks the Describe permission on the cluster, groups"));
+  CHECK(find_problems(s)[0].remedy().find("--operation Describe --cluster --group '*'`") != std::string::npos);
   s.missing_permissions = {};
   s.controller_error = "ZooKeeper holds nothing. Put its dataDir back";
   REQUIRE(find_problems(s).size() == 1);
-  CHECK(find_problems(s)[0].message == s.controller_error);
-  CHECK(find_problems(s)[0].advice == "see the log of broker " + std::to_string(s.controller) + " for details");
+  CHECK(find_problems(s)[0].message() == s.controller_error);
+  CHECK(find_problems(s)[0].remedy() == "see the log of broker " + std::to_string(s.controller) + " for details");
 }
 
 TEST_CASE("a key is explained for each component that has it") {
