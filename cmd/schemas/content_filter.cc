@@ -2,10 +2,13 @@
 
 #include <algorithm>
 
+#include "core/record_schema/exact_json.h"
+
 namespace kz::cmd {
 namespace {
 
 constexpr size_t kJsonCostPerByte = 32;
+constexpr size_t kUnicodeEscapeBytes = 6;
 
 bool text_matches(const admin::RecordFilter& filter, const std::optional<std::string>& text) {
   return text && filter.accepts({.has_value = true, .key = {}, .value = as_bytes(*text)});
@@ -16,6 +19,16 @@ std::string unescaped_json(std::string_view json) {
   if (json.starts_with('"')) json = json.substr(1, json.rfind('"') - 1);
   std::string text;
   for (size_t i = 0; i < json.size(); ++i) {
+    // A character may consist of two \uXXXX, so a run of them is decoded at once.
+    size_t end = i;
+    while (end + kUnicodeEscapeBytes <= json.size() && json.substr(end).starts_with("\\u")) end += kUnicodeEscapeBytes;
+    if (end > i) {
+      const std::string run(json.substr(i, end - i));
+      const auto parsed = schema::Json::parse('"' + run + '"');
+      text += parsed ? parsed->text : run;
+      i = end - 1;
+      continue;
+    }
     const size_t escape = json[i] == '\\' && i + 1 < json.size() ? std::string_view("\"\\/nrt").find(json[i + 1])
                                                                  : std::string_view::npos;
     if (escape != std::string_view::npos) ++i;
@@ -25,10 +38,14 @@ std::string unescaped_json(std::string_view json) {
 }
 
 bool part_matches(const admin::RecordFilter& filter, const std::optional<std::string>& stored,
-                  const std::optional<std::string>& json) {
-  if (!json) return text_matches(filter, stored);
-  if (text_matches(filter, json)) return true;
-  return (json->starts_with('"') || json->contains('\\')) && text_matches(filter, unescaped_json(*json));
+                  const std::optional<std::string>& json = std::nullopt) {
+  const std::optional<std::string>& text = json ? json : stored;
+  if (!text) return false;
+  if (text_matches(filter, text)) return true;
+  // Stored text counts as JSON if it starts like it.
+  const bool differs = text->contains('\\') ? json || text->find_first_of("{[\"") == text->find_first_not_of(" \t\r\n")
+                                            : json && json->starts_with('"');
+  return differs && text_matches(filter, unescaped_json(*text));
 }
 
 bool schema_is_unavailable(const schema::DecodedPart& part) { return part.error && part.error->may_exist; }
@@ -57,7 +74,7 @@ Fallible<bool> ContentFilter::accepts(const SelectedRecord& record) const {
     const admin::RecordFilter& filter = text.second;
     const auto covers = [&](auto field) { return text.first == kAny || text.first == field; };
     const auto in_header = [&](const admin::RecordHeader& header) {
-      return text_matches(filter, header.key) || text_matches(filter, header.value);
+      return text_matches(filter, header.key) || part_matches(filter, header.value);
     };
     // A condition on the key alone may also name its stored bytes, which are what identifies a record.
     if ((covers(kKey) && part_matches(filter, stored.key, decoded.key.json)) ||

@@ -114,7 +114,8 @@ Fallible<FieldCondition> FieldCondition::parse(std::string_view text) {
     return condition;
   }
   if (text.find_first_of(" \t=<>~'") != std::string_view::npos) {
-    return failure("put a value with spaces or operators in double quotes, and give each condition separately");
+    return failure(
+        "a condition compares one field with one value; put a value with spaces or operators in double quotes");
   }
   condition.text_ = text;
   condition.number_ = Decimal::parse(text);

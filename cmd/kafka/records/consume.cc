@@ -224,7 +224,7 @@ admin::RecordFilter filter_before_decoding(const Parsed& parsed, const std::vect
                                 std::ranges::any_of(topics, kafka::is_internal_topic);
   std::vector<admin::RecordCondition> conditions;
   if (!decodes_unmarked)
-    std::ranges::transform(filter_conditions(parsed), std::back_inserter(conditions), or_names_schema);
+    std::ranges::transform(filter_conditions(parsed), std::back_inserter(conditions), or_needs_decoding);
   // A wider condition may exceed a limit, or need UTF-8.
   return admin::RecordFilter::compile(std::move(conditions), since_ms)
       .value_or(admin::RecordFilter::compile({}, since_ms).value());
@@ -350,10 +350,14 @@ std::string empty_result_text(const ConsumeSettings& plan, const admin::ScanProg
                                                  : "the topic is empty";
 }
 
+void print_open_transaction_hint() {
+  hint("an open transaction holds back newer records; --isolation-level read_uncommitted shows them");
+}
+
 void print_scan_notices(const ConsumeSettings& plan, const admin::ScanProgress& progress, bool finished, bool empty) {
   if (!finished) return;
   if (!plan.scan.stop && progress.offsets_held > 0) {
-    hint("an open transaction holds back newer records; --isolation-level read_uncommitted shows them");
+    print_open_transaction_hint();
   } else if (empty && (isatty(STDOUT_FILENO) == 1 || plan.since_ms > wall_ms())) {
     fmt::print(stderr, "no records found: {}\n", empty_result_text(plan, progress));
   }
@@ -371,6 +375,9 @@ Done scan_and_print(Tool& tool, const ConsumeSettings& plan, ContentDecoder& dec
     scans.push_back(std::move(scan));
     left_out.report(tool, topic, *scans.back());
   }
+  // Most transactions end within a moment. An idle scan polls about five times per second.
+  constexpr int64_t kHeldPollsBeforeHint = 10;
+  std::vector<int64_t> held_polls(scans.size());
   size_t current = 0;
   while (current < scans.size() && printer.count() < plan.limit && !tool.out.reader_gone()) {
     admin::RecordScan& scan = *scans[current];
@@ -378,12 +385,16 @@ Done scan_and_print(Tool& tool, const ConsumeSettings& plan, ContentDecoder& dec
       ++current;
       continue;
     }
-    const int64_t expired_before = scan.progress().offsets_expired;
+    const admin::ScanProgress before = scan.progress();
     KZ_TRY(auto records, next_records(tool, scan, decoder, plan.limit - printer.count()));
+    const admin::ScanProgress after = scan.progress();
     // At once, because only a signal ends --follow.
-    if (const int64_t expired = scan.progress().offsets_expired - expired_before; expired > 0) {
+    if (const int64_t expired = after.offsets_expired - before.offsets_expired; expired > 0) {
       fmt::print(stderr, "kz consume: retention deleted {} offsets before they were read\n", expired);
     }
+    const bool held = plan.scan.follow && after.offsets_held > 0 && after.offsets_done == before.offsets_done;
+    held_polls[current] = held ? held_polls[current] + 1 : 0;
+    if (held_polls[current] == kHeldPollsBeforeHint) print_open_transaction_hint();
     for (admin::Record& record : records) {
       if (printer.count() < plan.limit) KZ_RETURN_IF_ERROR(printer.print_if_selected(decoder, std::move(record)));
     }

@@ -14,9 +14,9 @@ constexpr size_t kReportedProblemsMax = 10;
 
 }  // namespace
 
-admin::RecordCondition or_names_schema(admin::RecordCondition condition) {
+admin::RecordCondition or_needs_decoding(admin::RecordCondition condition) {
   using Match = admin::RecordCondition::Match;
-  std::string regex = fmt::format(R"(\A\x00|\A{}|\A{}|)", schema::kKeySchemaHeader, schema::kValueSchemaHeader);
+  std::string regex = fmt::format(R"(\\|\A\x00|\A{}|\A{}|)", schema::kKeySchemaHeader, schema::kValueSchemaHeader);
   for (const char c : condition.text) {
     if (condition.match != Match::kRegex && std::string_view(R"(\.+*?()|[]{}^$)").contains(c)) regex += '\\';
     regex += c;

@@ -10,9 +10,9 @@
 
 namespace kz::cmd {
 
-// Widens a condition to all records that name a schema. A scan can apply the result to the stored bytes, and then does
-// not copy the plain records that ContentFilter would reject.
-admin::RecordCondition or_names_schema(admin::RecordCondition condition);
+// Widens a condition to all records that name a schema or may have an escape of JSON. A scan can apply the result to
+// the stored bytes, and then does not copy the plain records that ContentFilter would reject.
+admin::RecordCondition or_needs_decoding(admin::RecordCondition condition);
 
 // The error that ends kz consume before a record whose schema it needs.
 std::unexpected<ToolError> stopped_before(const admin::Record& record, const Failure& cause);

@@ -74,6 +74,7 @@ void read_fetched_partition(const kafka::FetchResponse::PartitionData& data, boo
   out.error = data.error_code;
   if (out.error != kafka::ErrorCode::kNone) return;
   out.end = chunk.read_committed && data.last_stable_offset >= 0 ? data.last_stable_offset : data.high_watermark;
+  out.held = std::max<int64_t>(data.high_watermark - out.end, 0);
   chunk.records = data.records.slice();
   chunk.next = client::end_of_records(chunk.records.bytes(), chunk.from);
   // Compaction has removed the last offsets of the log.

@@ -35,7 +35,8 @@ struct FetchOutcome {
   // No offset in [chunk.from, chunk.next) has a record outside of the chunk. The range is empty if the log ends at the
   // fetch offset, or if the next batch did not fit. It always fits for the first target of each leader.
   client::FetchedChunk chunk{};
-  Offset end = -1;  // the high watermark, or the last stable offset with read_committed
+  Offset end = -1;   // the high watermark, or the last stable offset with read_committed
+  int64_t held = 0;  // the offsets from `end` to the high watermark
 };
 
 class PartitionFetcher {

@@ -288,7 +288,11 @@ Task<AdminResult<void>> RecordScan::Impl::fetch_round() {
   for (const PartitionScan& partition : partitions_) buffered += partition.buffered_bytes();
   std::optional<std::pair<TopicPartition, kafka::ErrorCode>> failure;
   std::vector<PartitionScan*> out_of_range;
-  if (poll) idle_ = true;
+  if (poll) {
+    idle_ = true;
+    progress_.offsets_held = 0;
+    for (const FetchOutcome& outcome : outcomes) progress_.offsets_held += outcome.held;
+  }
   for (size_t i = 0; i < wanted.size(); ++i) {
     PartitionScan& partition = *wanted[i];
     FetchOutcome& outcome = outcomes[i];
