@@ -66,6 +66,12 @@ Fallible<void> encode_in_place(const schema::ChosenSchema& schema, const char* p
 
 }  // namespace
 
+std::pair<std::string, std::optional<int32_t>> split_numbered_name(std::string_view name) {
+  const size_t at = name.rfind('@');
+  const auto number = at == std::string_view::npos ? std::nullopt : parse_integer_in<int32_t>(name.substr(at + 1), 1);
+  return {std::string(number ? name.substr(0, at) : name), number};
+}
+
 std::optional<schema::SchemaKey> registered_schema_key(std::string_view name, const std::string& default_subject) {
   using schema::SchemaKey;
   if (name == "latest") return SchemaKey::version(default_subject, SchemaKey::kLatest);
@@ -75,14 +81,14 @@ std::optional<schema::SchemaKey> registered_schema_key(std::string_view name, co
   }
   if (!name.starts_with("subject:")) return std::nullopt;
   name.remove_prefix(name.find(':') + 1);
-  const size_t at = name.rfind('@');
-  const auto version = at == std::string_view::npos ? std::nullopt : parse_integer_in<int32_t>(name.substr(at + 1), 1);
-  return SchemaKey::version(std::string(version ? name.substr(0, at) : name), version.value_or(SchemaKey::kLatest));
+  const auto [subject, version] = split_numbered_name(name);
+  return SchemaKey::version(subject, version.value_or(SchemaKey::kLatest));
 }
 
-Fallible<schema::ChosenSchema> load_schema_file(const std::string& path) {
+Fallible<schema::ChosenSchema> load_schema_file(const std::string& name) {
+  const auto [path, id] = split_numbered_name(name);
   KZ_TRY(auto codec, compile_schema_file(path));
-  return schema::ChosenSchema{std::move(codec)};
+  return schema::ChosenSchema{.codec = std::move(codec), .id = id.value_or(0)};
 }
 
 Fallible<schema::ChosenSchema> with_message(schema::ChosenSchema chosen, const std::string& name) {

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "cmd/schemas/schema_store.h"
 #include "core/admin/browse/record.h"
@@ -14,12 +15,14 @@
 
 namespace kz::cmd {
 
+// Splits NAME[@NUMBER], where the number is positive.
+std::pair<std::string, std::optional<int32_t>> split_numbered_name(std::string_view name);
 // The forms that registered_schema_key() takes, for messages.
 inline constexpr const char* kRegisteredSchemaForms = "latest, id:ID or subject:NAME[@VERSION]";
 // Returns nullopt unless `name` has one of these forms. "latest" is that of `default_subject`.
 std::optional<schema::SchemaKey> registered_schema_key(std::string_view name, const std::string& default_subject);
-// Reads and compiles a .avsc, .proto or .json file. Blocks.
-Fallible<schema::ChosenSchema> load_schema_file(const std::string& path);
+// Reads and compiles a .avsc, .proto or .json file, named as PATH[@ID] with its id in a registry. Blocks.
+Fallible<schema::ChosenSchema> load_schema_file(const std::string& name);
 // Chooses a Protobuf message by its name, unless that is empty.
 Fallible<schema::ChosenSchema> with_message(schema::ChosenSchema chosen, const std::string& name);
 // Replaces the JSON of the key and of the value with its encoding, except where the codec or the data is null.

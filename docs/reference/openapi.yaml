@@ -372,10 +372,19 @@ paths:
                 value_schema:
                   type: string
                   description: Reads each value as JSON and encodes it. One of latest (of the subject TOPIC-value), id:ID,
-                    subject:NAME[@VERSION], and file (that of --value-schema, without a schema id).
+                    subject:NAME[@VERSION], file (that of --value-schema, without a schema id), and file@ID (the same with that id).
                 value_message: {type: string, description: 'The Protobuf message. Default: the first.'}
                 key_schema: {type: string}
                 key_message: {type: string}
+                targets:
+                  type: array
+                  description: From the `apply` of a preview of the same records, one for each. A request that is repeated with them stores no
+                    record twice, unless its producer_id is -1.
+                  items:
+                    type: object
+                    required: [partition, producer_id]
+                    additionalProperties: false
+                    properties: {partition: {type: integer}, producer_id: {type: integer}}
       responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
   /api/clusters/{cluster}/topics/{topic}/record:
     get:
@@ -394,7 +403,7 @@ paths:
   /api/clusters/{cluster}/topics/{topic}/search:
     get:
       summary: Search a topic
-      description: The stream ends after a done or a failure event.
+      description: The first event has no records, and its cursor is the start. The stream ends after a done or a failure event.
       x-permission: read
       parameters:
       - {$ref: '#/components/parameters/cluster'}
@@ -487,8 +496,11 @@ paths:
       - {$ref: '#/components/parameters/from_offset'}
       - {$ref: '#/components/parameters/from_time'}
       - {$ref: '#/components/parameters/cursor'}
+      - {name: check, in: query, description: 'Only check that the download can start, and return JSON.', schema: {type: boolean}}
       responses:
-        '200': {description: OK, content: {application/jsonl: {schema: {type: string}}}}
+        '200':
+          description: OK
+          content: {application/jsonl: {schema: {type: string}}, application/json: {schema: {$ref: '#/components/schemas/Progress'}}}
         default: {$ref: '#/components/responses/Error'}
   /api/clusters/{cluster}/subjects:
     get:
@@ -1362,7 +1374,7 @@ components:
     filter:
       name: filter
       in: query
-      description: Only items whose name contains this text, ignoring case.
+      description: Only items whose name contains this text, ignoring case. In the default order, the topic or group of this name comes first.
       schema: {type: string}
     offset: {name: offset, in: query, description: 'Items to skip. Default: 0.', schema: {type: integer}}
     limit: {name: limit, in: query, description: 'Default: 50, at most 500.', schema: {type: integer}}
@@ -1470,7 +1482,7 @@ components:
         json: {type: string}
         error: {type: string, description: Why the bytes were not decoded.}
         type: {$ref: '#/components/schemas/SchemaType'}
-        schema: {type: string, description: 'id:ID or file, which encodes the JSON again.'}
+        schema: {type: string, description: 'id:ID, file or file@ID, which encodes the JSON again.'}
         message: {type: string, description: The name of the Protobuf message.}
     SchemaType: {enum: [AVRO, PROTOBUF, JSON]}
     Subject:
@@ -1552,7 +1564,7 @@ components:
           partition: {type: integer}
           offset: {type: integer}
           timestamp: {type: integer}
-          maybe_duplicated: {type: boolean}
+          maybe_duplicated: {type: boolean, description: 'A response was lost, and the cluster had granted no producer id.'}
     PartitionLag:
       type: object
       required: [group, topic, partition, current_offset, log_end_offset, lag, lag_estimated, lag_ms, next_record_offset, consumer_id, host, client_id,

@@ -103,8 +103,9 @@ std::unexpected<Failure> canary_failure(const std::string& action, const admin::
 
 Fallible<void> send_canary_record(cmd::AdminSession& kafka, BrokerId broker) {
   KZ_TRY(const int32_t partition, await_canary_partition(kafka, broker));
-  const admin::NewRecord record{.partition = partition, .value = fmt::format("broker {} at {}", broker, wall_ms())};
-  const auto produced = kafka.run(admin::produce_records, {.topic = kCanaryTopic, .records = {record}});
+  const admin::NewRecord record{.value = fmt::format("broker {} at {}", broker, wall_ms())};
+  const auto produced = kafka.run(admin::produce_records,
+                                  {.topic = kCanaryTopic, .records = {record}, .targets = {{.partition = partition}}});
   if (!produced) return canary_failure(fmt::format("produce a record to broker {}", broker), produced.error());
 
   const auto page = kafka.run(admin::read_page, {.selection = {.topic = kCanaryTopic, .partitions = {partition}},

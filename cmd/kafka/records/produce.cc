@@ -83,7 +83,7 @@ constexpr Option kProduceOptions[] = {
      .metavar = "SCHEMA",
      .help = "Read each value as JSON and encode it with this schema. latest (of the subject TOPIC-value), id:ID and "
              "subject:NAME[@VERSION] write Confluent's wire format. A .avsc, .proto or .json file writes the data "
-             "without a schema id."},
+             "without a schema id, and FILE@ID writes it with that id."},
     kValueMessageOption,
     {.name = "key-schema", .kind = ArgKind::kString, .metavar = "SCHEMA", .help = "Like --value-schema, for the keys."},
     kKeyMessageOption,

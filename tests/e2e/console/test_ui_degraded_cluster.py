@@ -114,6 +114,7 @@ def test_an_offline_partition_hides_only_itself(api, cluster, topic):
         events = response.read().decode()
     assert "record-0" in events and "is offline" in events and "failure" not in events
     assert "offline" in api.error(f"topics/{topic}/download")["message"]
+    assert "offline" in api.error(f"topics/{topic}/download", check=True)["message"]
 
     cluster.tool("produce", topic, "-p", 0, input="newest\n", check=0)
     first = api.get(f"topics/{topic}/records", limit=1)

@@ -224,7 +224,7 @@ def test_schema_files_and_field_numbers(kz, api, dev, topic, tmp_path):
             {"json": '{"id":7}', "type": "PROTOBUF", "schema": "file", "message": "User"}
         ]
         ui.api().post(f"topics/{topic}/records", {"records": [{"value": "\0\0\0\0\5\0\x08\7"}]})
-        assert decoded(ui.api(), topic)[1]["schema"] == "id:5"
+        assert decoded(ui.api(), topic)[1]["schema"] == "file@5"
     assert decoded(api, topic, decode="protobuf") == [{"json": '{"1":7}'}] * 2
     assert "has no message B" in kzlib.run(kz, "ui", "--value-schema", f"a={file}#B", check=1).stderr
 

@@ -41,7 +41,7 @@ void add_decoded_part(json::object& out, const char* name, const schema::Decoded
   if (used.codec == nullptr) return;
   shown["type"] = schema::schema_type_name(used.codec->type());
   if (file.codec != nullptr) shown["schema"] = "file";
-  if (used.id > 0) shown["schema"] = fmt::format("id:{}", used.id);
+  if (used.id > 0) shown["schema"] = fmt::format("{}{}", file.codec != nullptr ? "file@" : "id:", used.id);
   if (!used.message.empty()) shown["message"] = used.codec->message_name(used.message);
 }
 
@@ -181,14 +181,16 @@ Task<ApiResult<schema::ChosenSchema>> RecordWork::choose(std::string part, PartE
   using Chosen = Fallible<schema::ChosenSchema>;
   if (encoding.schema.empty()) co_return schema::ChosenSchema();
   const auto chosen = std::make_shared<std::optional<Chosen>>();
+  const auto [name, id] = split_numbered_name(encoding.schema);
   if (const auto key = registered_schema_key(encoding.schema, call_.topic + "-" + part)) {
     const std::function<void()> job = [chosen, key, state = state_] { *chosen = state->schemas.choose(*key); };
     while (!*chosen) co_await run(job);
-  } else if (encoding.schema != "file") {
+  } else if (name != "file") {
     *chosen = failure(std::string("expected file, ") + kRegisteredSchemaForms);
   } else if (const auto file = call_.services.schema_files.find({call_.topic, part});
              file != call_.services.schema_files.end()) {
     *chosen = file->second.schema;
+    if (id) (**chosen)->id = *id;
   } else {
     *chosen = failure(fmt::format("the console was not started with --{}-schema {}=FILE", part, call_.topic));
   }

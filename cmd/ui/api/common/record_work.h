@@ -19,7 +19,7 @@ inline constexpr size_t kShownRecordBytesMax = 16 << 20;
 
 // How to encode the keys or the values of new records.
 struct PartEncoding {
-  std::string schema{};  // "" for none, "file", or as for registered_schema_key()
+  std::string schema{};  // "" for none, "file[@ID]", or as for registered_schema_key()
   std::string message{};
 };
 

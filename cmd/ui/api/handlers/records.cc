@@ -3,6 +3,7 @@
 #include <boost/json.hpp>
 #include <utility>
 
+#include "cmd/schemas/record_schemas.h"
 #include "cmd/ui/api/common/record_work.h"
 #include "cmd/ui/api/handlers/handlers.h"
 #include "core/admin/browse/produce_records.h"
@@ -17,7 +18,7 @@ constexpr size_t kProducedRecordsMax = 100;
 constexpr admin::RecordLimits kEventLimits{200, 256 << 10};
 constexpr size_t kTailBufferBytes = 256 << 10;  // small, because many tails may be open and stalled
 constexpr Duration kProgressInterval = ms(200);
-constexpr Duration kTailPause = ms(100);  // limits the rate of a tail to what a page can show
+constexpr Duration kTailInterval = ms(100);  // limits the events of a tail to what a page can show
 
 ContentFilter read_filter(Input& query) {
   using Condition = admin::RecordCondition;
@@ -105,6 +106,27 @@ Task<std::string> records_event(const admin::RecordScan& scan, RecordWork& work,
   co_return Call::event_text("records", scan_event(scan, work, "records", std::move(shown)));
 }
 
+// The records of a tail's next event, which is due at `due` or else when there is news. Only matches count toward the
+// limits of an event, so a tail with a filter reads as fast as a search.
+Task<admin::AdminResult<std::vector<admin::Record>>> gather_tail(admin::Client& client, admin::RecordScan& scan,
+                                                                 TimePoint due) {
+  const admin::ScanProgress reported = scan.progress();
+  std::vector<admin::Record> records;
+  for (admin::RecordLimits left = kEventLimits; left.records > 0 && left.bytes > 0;) {
+    KZ_CO_TRY(auto more, co_await scan.next(left));
+    for (admin::Record& record : more) {
+      --left.records;
+      left.bytes -= std::min(left.bytes, records.emplace_back(std::move(record)).bytes());
+    }
+    const admin::ScanProgress now = scan.progress();
+    const bool news =
+        !records.empty() || now.offsets_done != reported.offsets_done || now.offsets_held != reported.offsets_held;
+    if (news && (now.offsets_done == now.offsets_total || client.now().mono >= due)) break;
+  }
+  co_await client.sleep(std::max<Duration>(due - client.now().mono, Duration::zero()));
+  co_return std::move(records);
+}
+
 // Reads the fields PART_schema and PART_message, and adds the options of `kz produce` for them.
 PartEncoding read_encoding(Call& call, const std::string& part, ShellCommand& command) {
   const PartEncoding encoding{call.body.maybe_text(part + "_schema").value_or(""),
@@ -113,11 +135,28 @@ PartEncoding read_encoding(Call& call, const std::string& part, ShellCommand& co
                     "needs " + part + "_schema");
   PartEncoding options = encoding;
   const auto file = call.services.schema_files.find({call.topic, part});
-  if (encoding.schema == "file" && file != call.services.schema_files.end())
+  if (const auto [name, id] = split_numbered_name(encoding.schema);
+      name == "file" && file != call.services.schema_files.end()) {
     options = {file->second.path, encoding.message.empty() ? file->second.message : encoding.message};
+    if (id) options.schema = fmt::format("{}@{}", split_numbered_name(options.schema).first, *id);
+  }
   if (!options.schema.empty()) command.option("--" + part + "-schema", options.schema);
   if (!options.message.empty()) command.option("--" + part + "-message", options.message);
   return encoding;
+}
+
+// The description has only sizes, because the audit log must not contain records.
+void describe_produce(const admin::ProduceOptions& options, Change& change) {
+  json::array& targets = change.apply["targets"].emplace_array();
+  for (size_t i = 0; i < options.records.size(); ++i) {
+    const auto& [partition, producer_id] = options.targets[i];
+    const std::optional<std::string>& value = options.records[i].value;
+    targets.push_back(json::object{{"partition", partition}, {"producer_id", producer_id}});
+    change.add(TopicPartition{options.topic, partition}.text(), std::nullopt,
+               value ? fmt::format("a value of {} bytes", value->size()) : "a tombstone");
+  }
+  if (options.targets.back().producer_id == kafka::kNoProducerId)
+    change.warnings.push_back("The cluster granted no producer id, so a record is stored twice if a response is lost.");
 }
 
 }  // namespace
@@ -166,6 +205,8 @@ Response search_records(Call& call) {
   options.skip_unavailable = options.selection.skip_oversized = true;
   int64_t remaining = call.query.maybe_integer("limit", 1, 10'000).value_or(500);
   KZ_CO_TRY(const auto scan, co_await open_scan(call, std::move(options)));
+  const json::value start = scan_event(*scan, work, "records", json::array());
+  co_await call.send_event("records", start);
   TimePoint next_report;
   while (!scan->done() && remaining > 0) {
     const admin::RecordLimits limits = next_limits(remaining);
@@ -192,13 +233,9 @@ Response tail_records(Call& call) {
   options.buffer_bytes = kTailBufferBytes;
   KZ_CO_TRY(const auto scan, co_await open_scan(call, std::move(options)));
   for (std::vector<admin::Record> records;;) {
-    const int64_t reported = scan->progress().offsets_done;
     std::string event = co_await records_event(*scan, work, std::exchange(records, {}));
     co_await call.write(std::move(event));
-    co_await call.client().sleep(kTailPause);
-    while (records.empty() && scan->progress().offsets_done == reported) {
-      KZ_CO_TRY(records, co_await scan->next(kEventLimits));
-    }
+    KZ_CO_TRY(records, co_await gather_tail(call.client(), *scan, call.client().now().mono + kTailInterval));
   }
 }
 
@@ -209,7 +246,14 @@ Response download_records(Call& call) {
   admin::ScanOptions options = read_scan(call, work);
   if (std::exchange(options.direction, admin::Direction::kForward) == admin::Direction::kBackward)
     std::swap(options.start, options.stop);
+  const bool only_check = call.query.flag("check");
   KZ_CO_TRY(const auto scan, co_await open_scan(call, std::move(options)));
+  // A page cannot see the response to a download, so it asks first whether one can start.
+  if (only_check) {
+    KZ_CO_RETURN_IF_ERROR(co_await scan->next(kEventLimits));
+    KZ_CO_RETURN_IF_ERROR(work.check_complete());
+    co_return json::value_from(scan->progress());
+  }
   // The end is not audited if the client disconnects.
   call.change.summary = "Download records of topic " + call.topic;
   call.services.audit_log.record(call.audit_entry(), "started");
@@ -235,11 +279,17 @@ Response produce_records(Call& call) {
                     fmt::format("must list 1 to {} records", kProducedRecordsMax));
   ShellCommand command = call.cluster->command("produce").option("--input", "jsonl");
   const PartEncoding key = read_encoding(call, "key", command), value = read_encoding(call, "value", command);
+  admin::ProduceOptions options{call.topic};
+  std::vector<TopicPartition> partitions;
+  for (Input& target : call.body.objects("targets")) {
+    options.targets.push_back({target.id("partition"), target.integer("producer_id", kafka::kNoProducerId)});
+    partitions.push_back({call.topic, options.targets.back().partition});
+  }
+  call.body.require(options.targets.empty() || options.targets.size() == given.size(), "targets",
+                    "must have one entry for each record, as in the preview");
   KZ_CO_RETURN_IF_ERROR(co_await call.connect());
   call.change.summary =
       fmt::format("Produce {} record{} to topic {}", given.size(), given.size() == 1 ? "" : "s", call.topic);
-  admin::ProduceOptions options{call.topic};
-  std::vector<TopicPartition> partitions;
   std::string lines;
   for (json::value& each : given) {
     if (each.is_object()) each.get_object().erase("decoded");
@@ -250,14 +300,13 @@ Response produce_records(Call& call) {
   }
   RecordWork work(call);
   KZ_CO_TRY(options.records, co_await work.encode(std::move(options.records), key, value));
-  for (const admin::NewRecord& record : options.records) {
-    // Only sizes, because the audit log must not contain records.
-    call.change.add(record.partition ? TopicPartition{call.topic, *record.partition}.text() : call.topic, std::nullopt,
-                    record.value ? fmt::format("a value of {} bytes", record.value->size()) : "a tombstone");
-  }
   call.change.add_command(command.word("--").word(call.topic).standard_input(lines));
   call.needs(kafka::AclOperation::kWrite, kafka::ResourceType::kTopic, call.topic);
   KZ_CO_RETURN_IF_ERROR(co_await admin::verify_partitions(call.client(), std::move(partitions)));
+  if (options.targets.empty()) {
+    KZ_CO_TRY(options.targets, co_await admin::plan_produce(call.client(), call.topic, options.records));
+  }
+  describe_produce(options, call.change);
   if (call.dry_run) co_return call.change_result();
   KZ_CO_TRY(const auto produced, co_await admin::produce_records(call.client(), std::move(options)));
   json::value result = call.change_result();

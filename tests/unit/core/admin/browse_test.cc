@@ -514,6 +514,7 @@ TEST_CASE("a record is sent again if its leader does not know the partition yet"
   ProduceOptions options;
   options.topic = "t";
   options.records.emplace_back();
+  options.targets.emplace_back();
   const auto produced = f.run(produce_records(*f.admin, std::move(options)), ms(1000));
   REQUIRE(produced);
   CHECK(attempts == 3);

@@ -14,10 +14,12 @@ export async function copyText(text: string) {
   document.execCommand("copy");
 }
 
+export function downloadUrl(name: string, href: string) {
+  Object.assign(document.createElement("a"), { href, download: name }).click();
+}
+
 export function download(name: string, contents: BlobPart) {
-  const link = document.createElement("a");
-  link.href = URL.createObjectURL(new Blob([contents], { type: "application/octet-stream" }));
-  link.download = name;
-  link.click();
-  URL.revokeObjectURL(link.href);
+  const url = URL.createObjectURL(new Blob([contents], { type: "application/octet-stream" }));
+  downloadUrl(name, url);
+  URL.revokeObjectURL(url);
 }

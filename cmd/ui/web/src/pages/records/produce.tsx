@@ -103,7 +103,7 @@ function PartField({ labels, rows, stored, decoded, value: { draft, encoding }, 
       <Checkbox label={labels.encode} value={encoding !== undefined} onChange={toggle} />
       {encoding && (
         <div class="columns">
-          <TextField required hint="latest, id:ID, subject:NAME[@VERSION], file" {...bind("schema")} />
+          <TextField required hint="latest, id:ID, subject:NAME[@VERSION], file[@ID]" {...bind("schema")} />
           <TextField placeholder={t("First message in the schema")} {...bind("message")} />
         </div>
       )}

@@ -1,5 +1,6 @@
-import { useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { urlOf } from "../../api/client";
+import { usePaging } from "../../api/list";
 import { useStream } from "../../api/stream";
 import type { Schema } from "../../api/types";
 import { Button } from "../../components/button";
@@ -7,6 +8,7 @@ import { Meter, Status } from "../../components/display";
 import { Empty, FailureNotice, Skeleton } from "../../components/panel";
 import { t } from "../../i18n";
 import { formatBytes, formatCount } from "../../lib/format";
+import { setParameters } from "../../lib/router";
 import { columnParameters, scanParameters } from "./position";
 import { BUFFER_RECORDS_MAX, countFitting, type KafkaRecord } from "./record";
 import { LeftOut, RecordTable, type ReaderProps } from "./table";
@@ -18,13 +20,41 @@ interface Search {
   state: "running" | "canceled" | "full" | "complete";
   records: KafkaRecord[];
   progress: typeof NO_PROGRESS;
-  cursor?: string;
+  /** The cursors before and after `records`. Until the first event, they are that of the URL. */
+  start: string;
+  cursor: string;
   leftOut?: string[];
+  held?: number;
 }
 
+const searchFrom = (start: string): Search => ({
+  state: "running",
+  records: [],
+  progress: NO_PROGRESS,
+  start,
+  cursor: start,
+});
+
 export function RecordSearch(props: ReaderProps) {
-  const [search, setSearch] = useState<Search>({ state: "running", records: [], progress: NO_PROGRESS });
-  const { state, records, progress, cursor } = search;
+  const [search, setSearch] = useState(searchFrom(props.position.cursor));
+  const { state, records, progress, start, cursor } = search;
+  // The Back button leads to other matches.
+  const [restarts, setRestarts] = useState(0);
+  useLayoutEffect(() => {
+    if (props.position.cursor === start) return;
+    setSearch(searchFrom(props.position.cursor));
+    setRestarts(restarts + 1);
+  }, [props.position.cursor]);
+  // With the start in the URL, a page shows the same matches after more records have arrived.
+  const paging = {
+    ...usePaging(),
+    page: props.position.page - 1,
+    setPage: (page: number) => setParameters({ cursor: start, page: String(page + 1) }, "replace"),
+  };
+  function showNextMatches() {
+    setSearch({ ...search, state: "running", records: [], start: cursor });
+    setParameters({ cursor, page: "" });
+  }
   // The server counts from zero on each connection.
   const earlier = useRef(NO_PROGRESS);
 
@@ -43,7 +73,9 @@ export function RecordSearch(props: ReaderProps) {
     const { records_scanned, bytes_scanned, offsets_done, offsets_total } = event.progress;
     return {
       ...old,
+      start: old.start || event.cursor,
       cursor: event.cursor,
+      held: event.progress.offsets_held,
       leftOut: [...new Set([...(old.leftOut ?? []), ...event.progress.left_out])],
       progress: {
         records: scanned + records_scanned,
@@ -54,7 +86,7 @@ export function RecordSearch(props: ReaderProps) {
     };
   }
 
-  const failure = useStream(state === "running" ? "search" : undefined, url, {
+  const failure = useStream(state === "running" ? `search ${restarts}` : undefined, url, {
     records: (batch: Schema<"RecordBatch">) =>
       setSearch((old) => {
         const all = [...old.records, ...batch.records];
@@ -77,7 +109,7 @@ export function RecordSearch(props: ReaderProps) {
   return (
     <>
       {failure && <FailureNotice failure={failure} />}
-      <LeftOut reasons={search.leftOut ?? []} />
+      <LeftOut reasons={search.leftOut} held={search.held} />
       <div class="toolbar">
         {!failure && statuses[state]}
         <strong>{t("{count} {count|match|matches}", { count: formatCount(records.length) })}</strong>
@@ -99,7 +131,7 @@ export function RecordSearch(props: ReaderProps) {
           </Button>
         )}
         {state === "full" && (
-          <Button small icon="right" onClick={() => setSearch({ ...search, state: "running", records: [] })}>
+          <Button small icon="right" onClick={showNextMatches}>
             {t("Next matches")}
           </Button>
         )}
@@ -107,6 +139,7 @@ export function RecordSearch(props: ReaderProps) {
       <RecordTable
         {...props}
         records={records}
+        paging={paging}
         empty={state === "running" ? !failure && <Skeleton /> : <Empty icon="search" title={t("No matches")} />}
       />
     </>

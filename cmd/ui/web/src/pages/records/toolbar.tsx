@@ -1,13 +1,12 @@
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect } from "preact/hooks";
-import { urlOf } from "../../api/client";
 import { Button } from "../../components/button";
 import { Checkbox, DIGITS, SearchBox, Segmented, Select, useForm } from "../../components/form";
-import { Icon } from "../../components/icon";
 import { t } from "../../i18n";
 import { formatSecond } from "../../lib/format";
 import { setParameters } from "../../lib/router";
-import { scanParameters, type Position } from "./position";
+import { DownloadLink } from "./download";
+import type { Position } from "./position";
 
 /** A cursor is valid only for the selection that produced it. */
 const select = (changes: Partial<Record<keyof Position, string>>) =>
@@ -77,15 +76,7 @@ export function SearchBar({ topic, position, onRepeat }: { topic: string; positi
       <Button icon={position.live ? "stop" : "play"} onClick={() => select({ live: position.live ? "" : "1" })}>
         {position.live ? t("Stop live tail") : t("Live tail")}
       </Button>
-      <a
-        class="button"
-        download={`${topic}.jsonl`}
-        title={t("All records that match, as JSON Lines")}
-        href={urlOf("/topics/{topic}/download", scanParameters(topic, position))}
-      >
-        <Icon name="download" />
-        {t("Download")}
-      </a>
+      <DownloadLink topic={topic} position={position} />
     </form>
   );
 }
