@@ -10,6 +10,7 @@
 #include "core/kafka/message/alter_replica_log_dirs.h"
 #include "core/kafka/message/elect_leaders.h"
 #include "core/kafka/message/list_partition_reassignments.h"
+#include "core/kafka/znode/payloads.h"
 
 namespace kz::admin {
 namespace {
@@ -78,6 +79,9 @@ std::expected<std::vector<PartitionReplica>, LogDirMoves::Failure> started_log_d
 }
 
 }  // namespace
+
+std::vector<BrokerId> Reassignment::origin() const { return zkdata::without(replicas, adding); }
+std::vector<BrokerId> Reassignment::target() const { return zkdata::without(replicas, removing); }
 
 void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const Reassignment& reassignment) {
   json = boost::json::object{{"replicas", boost::json::value_from(reassignment.replicas)},

@@ -18,6 +18,8 @@ namespace kz::admin {
 // A reassignment in progress. `replicas` includes both the adding and the removing replicas.
 struct Reassignment {
   std::vector<BrokerId> replicas, adding, removing;
+  std::vector<BrokerId> origin() const;  // the replicas if it is canceled
+  std::vector<BrokerId> target() const;  // the replicas when it has completed
 };
 // {"replicas", "adding", "removing"}
 void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const Reassignment& reassignment);

@@ -276,7 +276,7 @@ paths:
               type: object
               required: [total]
               additionalProperties: false
-              properties: {total: {type: integer, description: The new number of partitions.}}
+              properties: {total: {type: integer, description: The new number of partitions.}, basis: {$ref: '#/components/schemas/Basis'}}
       responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
   /api/clusters/{cluster}/topics/{topic}/delete-records:
     post:
@@ -834,7 +834,8 @@ paths:
                     required: [topic, partition, replicas]
                     additionalProperties: false
                     properties: {topic: {type: string}, partition: {type: integer}, replicas: {type: array, items: {type: integer}}}
-                throttle: {type: integer, description: Bytes per second. It stays until clear-throttles removes it.}
+                throttle: {type: integer, description: Bytes per second. It stays until clear-throttles or a cancellation removes it.}
+                basis: {$ref: '#/components/schemas/Basis'}
       responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
   /api/clusters/{cluster}/reassignment-plan:
     get:
@@ -864,7 +865,7 @@ paths:
         default: {$ref: '#/components/responses/Error'}
   /api/clusters/{cluster}/cancel-reassignments:
     post:
-      summary: Cancel reassignments
+      summary: Cancel reassignments, and remove their throttle
       x-permission: admin
       parameters: [{$ref: '#/components/parameters/cluster'}, {$ref: '#/components/parameters/dry_run'}]
       requestBody:
@@ -875,7 +876,9 @@ paths:
               type: object
               required: [partitions]
               additionalProperties: false
-              properties: {partitions: {type: array, items: {$ref: '#/components/schemas/PartitionId'}}}
+              properties:
+                partitions: {type: array, items: {$ref: '#/components/schemas/PartitionId'}}
+                basis: {$ref: '#/components/schemas/Basis'}
       responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
   /api/clusters/{cluster}/clear-throttles:
     post:
@@ -906,6 +909,7 @@ paths:
               additionalProperties: false
               properties:
                 partitions: {type: array, items: {$ref: '#/components/schemas/PartitionId'}, description: 'Default: all.'}
+                basis: {$ref: '#/components/schemas/Basis'}
       responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
   /api/clusters/{cluster}/can-stop:
     get:
@@ -956,6 +960,8 @@ paths:
                 throttle: {$ref: '#/components/schemas/RebalanceThrottle'}
                 max_disk_usage: {type: integer, minimum: 1, maximum: 100, description: 'In percent. Default: 80.'}
                 rack_aware: {type: boolean, description: 'Default: true.'}
+                moves: {$ref: '#/components/schemas/ApprovedMoves'}
+                unfinished_run: {type: [integer, 'null'], description: The id of the run that the preview would take over from.}
       responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
   /api/clusters/{cluster}/rebalance:
     get:
@@ -975,9 +981,9 @@ paths:
         default: {$ref: '#/components/responses/Error'}
     post:
       summary: Start to balance the brokers, or to change a replication factor
-      description: Each request plans anew, and the response has the plan. The run continues after the response, and it restores the earlier
-        throttles when it ends. No run starts if there is nothing to do. While a run is active, requests that start or cancel a reassignment,
-        clear throttles or start another run fail with the code conflict.
+      description: The response has the plan. The run continues after the response, and it restores the earlier throttles when it ends. No
+        run starts if there is nothing to do. While a run is active, requests that start or cancel a reassignment, clear throttles or start
+        another run fail with the code conflict. A request that repeats the moves of the active run succeeds and changes nothing.
       x-permission: admin
       parameters: [{$ref: '#/components/parameters/cluster'}, {$ref: '#/components/parameters/dry_run'}]
       requestBody:
@@ -993,6 +999,8 @@ paths:
                 throttle: {$ref: '#/components/schemas/RebalanceThrottle'}
                 max_disk_usage: {type: integer, minimum: 1, maximum: 100, description: 'In percent. Default: 80.'}
                 rack_aware: {type: boolean, description: 'Default: true.'}
+                moves: {$ref: '#/components/schemas/ApprovedMoves'}
+                unfinished_run: {type: [integer, 'null'], description: The id of the run that the preview would take over from.}
       responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
   /api/clusters/{cluster}/cancel-rebalance:
     post:
@@ -1002,7 +1010,12 @@ paths:
       parameters: [{$ref: '#/components/parameters/cluster'}, {$ref: '#/components/parameters/dry_run'}]
       requestBody:
         required: true
-        content: {application/json: {schema: {type: object, additionalProperties: false, properties: {}}}}
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties: {started_ms: {type: integer, description: 'Identifies the run. If another one is active, the code is conflict.'}}
       responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
   /api/clusters/{cluster}/transactions:
     get:
@@ -2092,10 +2105,23 @@ components:
       description: What a broker holds of the topics that a plan covers.
       required: [replicas, leaders, size_bytes]
       additionalProperties: false
-      properties: {replicas: {type: integer}, leaders: {type: integer, description: Preferred leaders.}, size_bytes: {type: integer}}
+      properties: {replicas: {type: integer}, leaders: {type: integer, description: The partitions that it leads.}, size_bytes: {type: integer}}
+    ApprovedMoves:
+      type: array
+      description: The moves of a preview. Exactly these run, except for those that are done. If one of their partitions has other replicas
+        now, or another partition must move too, the code is conflict. Without this member, the request makes its own plan.
+      items:
+        type: object
+        required: [topic, partition, replicas, proposed]
+        additionalProperties: false
+        properties:
+          topic: {type: string}
+          partition: {type: integer}
+          replicas: {type: array, items: {type: integer}}
+          proposed: {type: array, items: {type: integer}}
     RebalancePlan:
       type: object
-      required: [moves, brokers, skipped, bytes_to_copy, resumes]
+      required: [moves, brokers, skipped, bytes_to_copy, resumes, leaders_to_elect]
       additionalProperties: false
       properties:
         moves:
@@ -2139,6 +2165,7 @@ components:
               offline: {type: array, items: {type: integer}}
         bytes_to_copy: {type: integer}
         resumes: {type: boolean, description: 'An earlier run has not finished, and this one takes over from it.'}
+        leaders_to_elect: {type: integer, description: 'The partitions that do not move, and whose leader elect-leaders would change.'}
     RebalanceRun:
       type: object
       required: [summary, user, decommission, throttle, state, started_ms, ended_ms, progress, partitions_reverted, unrestored_brokers]

@@ -230,8 +230,12 @@ def test_reassignment_with_progress(ui, cluster, new_topic):
     expect(ui.main).to_contain_text("No reassignment is in progress")
     kzlib.wait_for("the old replicas", lambda: replicas()[0] == [0, 1])
 
+    describe = ["configs", "--describe", "--broker", 0]
+    wait_for_output(cluster, describe, "throttled", present=False)
+    cluster.tool("configs", "--alter", "--broker", 0, "--add-config", "leader.replication.throttled.rate=9999", check=0)
+    wait_for_output(cluster, describe, "throttled")
     ui.change("Clear throttles", {"Topics": new_topic})
-    wait_for_output(cluster, ["configs", "--describe", "--broker", 0], "throttled", present=False)
+    wait_for_output(cluster, describe, "throttled", present=False)
     ui.change("Reassign topics", {"Topics": new_topic, "Broker 0": False})
     kzlib.wait_for("the new replicas", lambda: [sorted(ids) for ids in replicas()] == [[1, 2], [1, 2]])
 

@@ -84,6 +84,23 @@ def test_from_one_replica_to_a_decommissioned_broker(ui, open_tab, cluster):
             [sorted(p["replicas"]) for p in console.Api(cluster.url).get("topics/orders")["partitions"]] == [[0, 1]] * 3
         ),
     )
+    shop.create_topics(cluster.bootstrap, [NewTopic("late", 1, replica_assignment=[[2]])])
+    expect(ui.panel("Decommission broker 2")).to_contain_text("Broker 2 has 1 replica again.")
+    ui.click("Dismiss")
+    with ui.page.expect_response("**/rebalance"):
+        ui.page.reload()
+    expect(ui.button("Decommission")).to_be_enabled()
+    expect(ui.panel("Decommission broker 2")).to_have_count(0)
+
+
+def test_the_form_of_a_moving_partition_has_its_target(ui, cluster):
+    move = {"topic": "orders", "partition": 0, "replicas": [1]}
+    console.Api(cluster.url).post("reassignments", {"partitions": [move], "throttle": 1024})
+    expect(ui.open("topics/orders/partitions").main).to_contain_text("Reassigning")
+    ui.click("Reassign partition 0")
+    expect(ui.dialog.get_by_label("Replicas")).to_have_value("1")
+    ui.preview({"Throttle in bytes per second": 2048})
+    expect(ui.dialog).to_contain_text("0 (moving to 1)")
 
 
 def test_a_viewer_sees_the_risks_of_a_degraded_cluster_and_no_buttons(open_tab, start_console, cluster):

@@ -9,6 +9,7 @@
 #include "cmd/zk_client/zk_clusters.h"
 #include "cmd/zk_client/znodes.h"
 #include "core/admin/offline_partitions.h"
+#include "core/admin/partitions/leader_balance.h"
 #include "core/admin/propagation.h"
 #include "core/admin/reassignments.h"
 #include "core/admin/topics.h"
@@ -171,19 +172,35 @@ std::unexpected<ToolError> request_failure(Tool& tool, const admin::AdminError& 
   return std::unexpected(caused_by(admin_command_failed(message), error));
 }
 
-// Prints who would lead each offline partition, and what would be lost. Scripts get only Apache's output.
-void preview_unclean_election(Tool& tool, const std::optional<std::set<TopicPartition>>& partitions) {
+// Prints who would lead each offline partition, and what would be lost. Scripts get only Apache's output. Returns the
+// partitions to elect: one that goes offline after the preview must not lose data unseen.
+std::optional<std::set<TopicPartition>> preview_unclean_election(Tool& tool,
+                                                                 std::optional<std::set<TopicPartition>> partitions) {
   const bool on_terminal = tool.invocation.by_own_name() && isatty(STDOUT_FILENO) != 0;
-  if (!on_terminal && !tool.options.has("dry-run")) return;
+  if (!on_terminal && !tool.options.has("dry-run")) return partitions;
   const auto offline = tool.session.run(admin::find_offline_partitions);
-  if (!offline) return tool.print_notice("The loss cannot be previewed: " + offline.error().message);
-  if (offline->empty()) return;
-  const auto compares = tool.session.run(admin::controller_compares_logs, offline->front().front().tp);
-  if (!compares) return tool.print_notice("The loss cannot be previewed: " + compares.error().message);
-  for (const admin::OfflinePartition& partition : *offline) {
-    if (!partitions || partitions->contains(partition.front().tp))
-      tool.print_notice(admin::unclean_election_preview(partition, *compares));
+  admin::AdminResult<bool> compares = false;
+  if (!offline) compares = std::unexpected(offline.error());
+  if (offline && !offline->empty())
+    compares = tool.session.run(admin::controller_compares_logs, offline->front().front().tp);
+  if (!compares) {
+    tool.print_notice("The loss cannot be previewed: " + compares.error().message);
+    return partitions;
   }
+  std::set<TopicPartition> shown;
+  for (const admin::OfflinePartition& partition : *offline) {
+    if (partitions && !partitions->contains(partition.front().tp)) continue;
+    tool.print_notice(admin::unclean_election_preview(partition, *compares));
+    shown.insert(partition.front().tp);
+  }
+  return partitions.value_or(shown);
+}
+
+Done preview_preferred_election(Tool& tool, const std::set<TopicPartition>& selected) {
+  KZ_TRY(const auto snapshot, tool.session.run(admin::fetch_snapshot, {.reassignments = false}));
+  for (const auto& [tp, leader] : admin::plan_preferred_elections(snapshot, selected).changes)
+    tool.print_notice(fmt::format("The leader of {} would change from {} to {}.", tp.text(), leader.from, leader.to));
+  return {};
 }
 
 std::expected<int, ToolError> elect(Tool& tool, ElectionType type) {
@@ -209,7 +226,11 @@ std::expected<int, ToolError> elect(Tool& tool, ElectionType type) {
   if (partitions && tool.options.has("dry-run"))
     KZ_RETURN_IF_ERROR(tool.session.run(admin::verify_partitions, {partitions->begin(), partitions->end()}));
   const std::string which = partitions ? join(*partitions, ", ") : "all partitions that need it";
-  if (type == ElectionType::kUnclean) preview_unclean_election(tool, partitions);
+  if (type == ElectionType::kUnclean) {
+    partitions = preview_unclean_election(tool, partitions);
+  } else if (tool.options.has("dry-run")) {
+    KZ_RETURN_IF_ERROR(preview_preferred_election(tool, partitions.value_or(std::set<TopicPartition>())));
+  }
   if (type == ElectionType::kUnclean || tool.options.has("dry-run")) {
     const std::string warning = type == ElectionType::kUnclean ? " from out-of-sync replicas, which can lose data" : "";
     if (const auto status = tool.confirm("elect leaders of " + which + warning)) return *status;

@@ -1,7 +1,10 @@
 #include "cmd/kafka/partitions/reassign_partitions.h"
 
+#include <ranges>
+
 #include "cmd/cli/command_line.h"
 #include "cmd/kafka/common/value_errors.h"
+#include "cmd/kafka/partitions/rebalance_output.h"
 #include "cmd/process/logging.h"
 #include "cmd/process/wait_policy.h"
 #include "cmd/tool/java_text.h"
@@ -63,19 +66,18 @@ class ReassignActions {
     KZ_TRY(options.spec, read_reassignment_file(options_));
     options.additional = options_.has("additional");
     options.allow_replication_factor_change = !options_.has("disallow-replication-factor-change");
-    KZ_TRY(const auto plan, checked(session_.run(admin::plan_reassignment, std::move(options))));
-    std::vector<TopicPartition> missing;
-    for (const auto& [tp, replicas] : plan.proposed) {
-      if (!plan.current.contains(tp)) missing.push_back(tp);
-    }
-    if (!missing.empty()) {
-      return std::unexpected(execution_exception(admin::AdminError::of(
-          kafka::ErrorCode::kUnknownTopicOrPartition, "Unable to find partition: " + join(missing, ", "))));
-    }
-
-    put_current_assignment(out_, plan.current);
+    KZ_TRY(auto plan, checked(session_.run(admin::plan_reassignment, options)));
+    // A rollback to the old and the new replicas of a moving partition would raise its replication factor.
+    const ReplicaMap basis = plan.basis();
+    put_current_assignment(out_, own_name() ? basis : plan.current);
     if (options_.has("dry-run")) KZ_RETURN_IF_ERROR(preview_log_dir_moves(plan.log_dirs));
-    if (const auto status = confirm_moves(tool_, plan.current, plan.proposed)) return *status;
+    if (const auto status = confirm_moves(tool_, plan)) return *status;
+    if (confirms_on_terminal(tool_)) {  // the cluster may have changed while the question was open
+      KZ_TRY(plan, checked(session_.run(admin::plan_reassignment, options)));
+      for (const auto& [tp, now] : plan.basis()) {
+        if (now != basis.at(tp) && now != plan.proposed.at(tp)) return admin::replicas_changed(tp, basis.at(tp), now);
+      }
+    }
     KZ_RETURN_IF_ERROR(set_throttles(plan));
     out_.flush();
     KZ_RETURN_IF_ERROR(check_rejections(session_.run(admin::start_reassignment, plan.proposed), plan.proposed.size(),
@@ -108,7 +110,7 @@ class ReassignActions {
     KZ_TRY(const auto spec, read_reassignment_file(options_));
     std::set<TopicPartition> partitions;
     for (const auto& [tp, replicas] : spec.partitions) partitions.insert(tp);
-    KZ_TRY(const auto canceled, checked(session_.run(admin::cancel_reassignments, std::move(partitions))));
+    KZ_TRY(const auto canceled, checked(session_.run(admin::cancel_reassignments, partitions)));
     const std::string plural = canceled.active.size() == 1 ? "" : "s";
     KZ_RETURN_IF_ERROR(check_rejections(canceled.rejected, canceled.active.size(),
                                         "Error cancelling partition reassignment" + plural + " for:", spec.log_dirs));
@@ -120,6 +122,10 @@ class ReassignActions {
     if (original_dirs.empty()) out_.line("None of the specified partition moves are active.");
     KZ_RETURN_IF_ERROR(move_log_dirs(original_dirs));
     if (options_.has("preserve-throttles")) return 0;
+    if (own_name()) {  // Apache's tool also removes the rates that other reassignments need
+      KZ_TRY(const auto others, checked(session_.run(admin::list_reassignments, {})));
+      if (!others.empty()) return status_of(checked(session_.run(admin::remove_move_throttle, partitions)));
+    }
     return status_of(clear_throttles(spec));
   }
 
@@ -159,6 +165,7 @@ class ReassignActions {
 
  private:
   bool classic() const { return tool_.format == Format::kClassic; }
+  bool own_name() const { return tool_.invocation.by_own_name(); }
 
   // Applies reassignment_error() to the error of an admin operation.
   template <class T>
@@ -217,7 +224,14 @@ class ReassignActions {
                       std::to_string(requested) + " partitions");
     }
     if (!log_dirs.empty()) notes.emplace_back("log directories were not changed");
-    if (options_.number("throttle") >= 0 || options_.number("replica-alter-log-dirs-throttle") >= 0) {
+    bool throttled = options_.number("throttle") >= 0;
+    if (throttled && own_name()) {
+      const auto partitions = std::views::keys(rejected);
+      const bool removed =
+          session_.run(admin::remove_move_throttle, {partitions.begin(), partitions.end()}).has_value();
+      throttled = !removed || rejected.size() < requested;
+    }
+    if (throttled || options_.number("replica-alter-log-dirs-throttle") >= 0) {
       notes.emplace_back("the throttle stays until --verify removes it");
     }
     return std::unexpected(terse_failure(text, join(notes, "; ")));
@@ -306,15 +320,15 @@ ToolError reassignment_error(const admin::AdminError& error) {
   return out;
 }
 
-std::optional<int> confirm_moves(CommandContext& context, const ReplicaMap& current, const ReplicaMap& proposed) {
-  if (!context.options.has("dry-run")) {
-    return context.confirm("move " + std::to_string(proposed.size()) +
-                           (proposed.size() == 1 ? " partition" : " partitions"));
+std::optional<int> confirm_moves(CommandContext& context, const admin::ReassignmentPlan& plan) {
+  const bool dry_run = context.options.has("dry-run");
+  for (const auto& [tp, replicas] : plan.proposed) {
+    if (!dry_run && !confirms_on_terminal(context)) break;
+    context.out.line(fmt::format("Would move {} from {} to {}", tp.text(), plan.current_text(tp), join(replicas, ",")));
   }
-  for (const auto& [tp, replicas] : proposed) {
-    context.out.line("Would move " + tp.text() + " from " + join(current.at(tp), ",") + " to " + join(replicas, ","));
-  }
-  return 0;
+  if (dry_run) return 0;
+  return context.confirm(
+      fmt::format("move {} partition{}", plan.proposed.size(), plan.proposed.size() == 1 ? "" : "s"));
 }
 
 ToolError already_reassigning() {

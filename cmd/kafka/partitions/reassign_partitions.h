@@ -33,14 +33,14 @@ ToolError reassignment_error(const admin::AdminError& error);
 inline constexpr const char* kVerifyForThrottle =
     "Warning: You must run --verify periodically, until the reassignment completes, to ensure the throttle is removed.";
 ToolError already_reassigning();
-void put_current_assignment(Output& out, const ReplicaMap& current);
 void put_generated(Output& out, const ReplicaMap& current, const ReplicaMap& proposed);
 void put_started(Output& out, const ReplicaMap& partitions);
 void put_throttle(Output& out, int64_t bytes_per_second);
 void put_cleared_brokers(Output& out, const std::set<BrokerId>& brokers);
 void put_cleared_topics(Output& out, const std::set<std::string>& topics);
-// Like CommandContext::confirm(), for --execute. A dry run prints each move.
-std::optional<int> confirm_moves(CommandContext& context, const ReplicaMap& current, const ReplicaMap& proposed);
+void put_current_assignment(Output& out, const ReplicaMap& current);
+// Like CommandContext::confirm(), for --execute. A dry run and the question show each move.
+std::optional<int> confirm_moves(CommandContext& context, const admin::ReassignmentPlan& plan);
 
 // Runs the action with --zookeeper and returns the exit status.
 std::expected<int, ToolError> reassign_through_zookeeper(CommandContext& context, const std::string& action);

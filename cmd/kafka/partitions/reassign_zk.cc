@@ -39,7 +39,7 @@ class ZkReassignments {
     ReplicaMap affected = current;
     std::erase_if(affected, [&](const auto& p) { return !proposed.contains(p.first); });
     put_current_assignment(out_, affected);
-    if (const auto status = confirm_moves(context_, affected, proposed)) return *status;
+    if (const auto status = confirm_moves(context_, {.proposed = proposed, .current = affected})) return *status;
     if (const int64_t rate = options_.number("throttle"); rate >= 0) {
       if (auto done = set_throttles(admin::plan_moves({}, proposed, current), rate); !done) return status_of(done);
     }
@@ -84,7 +84,10 @@ class ZkReassignments {
     for (const auto& name : topics) {
       KZ_TRY(const auto topic, zk_.topic(name));
       if (!topic) continue;
-      for (const auto& [index, assignment] : topic->partitions) out[{name, index}] = assignment.replicas;
+      for (const auto& [index, assignment] : topic->partitions) {
+        // Apache's tool counts both the old and the new replicas of a moving partition.
+        out[{name, index}] = context_.invocation.by_own_name() ? assignment.target() : assignment.replicas;
+      }
     }
     return out;
   }

@@ -168,10 +168,10 @@ std::expected<admin::RebalanceResult, ToolError> run_with_progress(Tool& tool, c
   return std::move(*result);
 }
 
-std::expected<int, ToolError> plan_and_run(Tool& tool, const admin::RebalanceOptions& options,
+std::expected<int, ToolError> plan_and_run(Tool& tool, admin::RebalanceOptions options,
                                            const admin::RunRebalanceOptions& run_options) {
   KZ_RETURN_IF_ERROR(tool.session.run(admin::find_cluster));  // avoids bootstrap servers that are down or cut off
-  const auto plan = tool.session.run(admin::plan_rebalance, options);
+  auto plan = tool.session.run(admin::plan_rebalance, options);
   if (!plan) return std::unexpected(plan_error_with_hint(plan.error()));
   const bool as_document = tool.format > Format::kWide;
   if (!as_document) print_rebalance_plan(tool, *plan);
@@ -184,6 +184,11 @@ std::expected<int, ToolError> plan_and_run(Tool& tool, const admin::RebalanceOpt
   } else if (options.decommission.empty() || tool.options.has("dry-run")) {
     tool.print_notice("Nothing to move.");
     status = 0;
+  }
+  if (!status && confirms_on_terminal(tool)) {  // the cluster may have changed while the question was open
+    options.approved = {plan->moves, plan->unfinished_run};
+    plan = tool.session.run(admin::plan_rebalance, options);
+    if (!plan) return std::unexpected(plan_error_with_hint(plan.error()));
   }
   // A decommission without moves runs too, because the run verifies that no replica remains.
   if (!status) {

@@ -48,6 +48,11 @@ void print_broker_changes(CommandContext& context, const std::vector<admin::Brok
 
 std::string partition_count_text(int64_t count) { return fmt::format("{} partition{}", count, count == 1 ? "" : "s"); }
 
+bool confirms_on_terminal(const CommandContext& context) {
+  return context.invocation.by_own_name() && !context.options.has("yes") && isatty(STDIN_FILENO) != 0 &&
+         isatty(STDERR_FILENO) != 0;
+}
+
 void print_rebalance_plan(CommandContext& context, const admin::RebalancePlan& plan) {
   if (!plan.moves.empty()) {
     print_planned_moves(context, plan.moves);
@@ -78,6 +83,12 @@ void print_rebalance_warnings(CommandContext& context, const admin::RebalancePla
     if (!broker.disk_limited) continue;
     context.print_notice(fmt::format("warning: broker {} receives less data, to stay within --max-disk-usage {}",
                                      broker.broker, plan.options.disk_percent_max));
+  }
+  if (plan.leaders_to_elect > 0) {
+    context.print_notice(fmt::format(
+        "warning: the preferred replica does not lead {}, and this plan does not change that\n  elect it with `kz "
+        "leader-election --election-type preferred --all-topic-partitions`",
+        partition_count_text(plan.leaders_to_elect)));
   }
   if (plan.resumes)
     context.print_notice("An earlier run has not finished. This run takes over its moves and throttles.");

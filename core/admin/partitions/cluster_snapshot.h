@@ -34,6 +34,10 @@ struct PartitionSnapshot {
   bool reassigning = false;
   int32_t min_isr = 1;     // min.insync.replicas; see add_min_isr()
   int64_t size_bytes = 0;  // of the largest replica; see add_sizes()
+
+  // The replicas before and after a reassignment in progress. Without one, both are `replicas`.
+  Replicas origin() const { return without_brokers(replicas, adding); }
+  Replicas target() const { return without_brokers(replicas, removing); }
 };
 
 struct BrokerSnapshot {

@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "core/admin/partition_health.h"
 #include "core/admin/partitions/balance_range.h"
 
 namespace kz::admin {
@@ -84,6 +85,21 @@ void balance_preferred_leaders(std::map<BrokerId, int64_t> counts, const std::ve
   LeaderGraph graph(std::move(counts));
   for (Replicas* replicas : reorderable) graph.add(replicas);
   graph.balance();
+}
+
+PreferredElectionPlan plan_preferred_elections(const ClusterSnapshot& snapshot,
+                                               const std::set<TopicPartition>& selected) {
+  PreferredElectionPlan plan;
+  for (const PartitionSnapshot& p : snapshot.partitions) {
+    if (!selected.empty() && !selected.contains(p.partition)) continue;
+    if (p.replicas.empty() || p.leader == p.replicas.front()) continue;
+    if (awaits_preferred_election({.leader = p.leader, .replicas = p.replicas, .isr = p.isr})) {
+      plan.changes[p.partition] = {p.leader, p.replicas.front()};
+    } else {
+      ++plan.out_of_sync;
+    }
+  }
+  return plan;
 }
 
 }  // namespace kz::admin

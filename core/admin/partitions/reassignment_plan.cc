@@ -9,6 +9,7 @@
 #include "core/admin/cluster.h"
 #include "core/kafka/message/describe_log_dirs.h"
 #include "core/text/join.h"
+#include "core/text/number.h"
 #include "core/text/text.h"
 
 namespace kz::admin {
@@ -53,13 +54,30 @@ Task<AdminResult<ReplicaMap>> fetch_replica_map(Client& client, std::set<std::st
   co_return std::move(out);
 }
 
-AdminResult<void> check_target_brokers(const ReplicaMap& proposed, std::vector<BrokerId> live) {
+bool acts_as_apache(Client& client) { return client.calls().client().config().apache_messages; }
+
+ReplicaMap with_targets(ReplicaMap replicas, const Reassignments& in_progress) {
+  for (const auto& [tp, move] : in_progress) {
+    if (replicas.contains(tp)) replicas[tp] = move.target();
+  }
+  return replicas;
+}
+
+Task<DescribedConfigs> describe_throttled_replicas(Client& client, std::vector<std::string> topics) {
+  DescribeConfigsOptions describe;
+  describe.names = std::move(topics);
+  describe.keys = {kLeaderThrottledReplicas, kFollowerThrottledReplicas};
+  return describe_configs(client, std::move(describe));
+}
+
+AdminResult<void> check_target_brokers(Client& client, const ReplicaMap& proposed, std::vector<BrokerId> live) {
   std::ranges::sort(live);
   for (const auto& [tp, replicas] : proposed) {
     for (const BrokerId id : replicas) {
       if (std::ranges::binary_search(live, id)) continue;
       AdminError error{AdminErrc::kInvalidArgument, ErrorCode::kBrokerNotAvailable,
-                       fmt::format("Unknown broker id {}", id)};
+                       fmt::format("cannot place {} on broker {}, which is down or does not exist", tp.text(), id)};
+      if (acts_as_apache(client)) error.message = fmt::format("Unknown broker id {}", id);
       error.set_details({.live_brokers = std::move(live)});
       return std::unexpected(std::move(error));
     }
@@ -88,7 +106,13 @@ bool brokers_can_append(Client& client) {
 Task<AdminResult<Placement>> describe_placement(Client& client, PlacementOptions options) {
   Placement out;
   std::set<std::string> topics(options.topics.begin(), options.topics.end());
+  AdminResult<Reassignments> in_progress;
+  ListReassignmentsOptions all_partitions;
+  if (!acts_as_apache(client)) in_progress = co_await list_reassignments(client, std::move(all_partitions));
+  if (!in_progress && in_progress.error().code != AdminErrc::kAuthorization)
+    co_return std::unexpected(in_progress.error());
   KZ_CO_TRY(out.current, co_await fetch_replica_map(client, std::move(topics)));
+  if (in_progress) out.current = with_targets(std::move(out.current), *in_progress);
   KZ_CO_TRY(const auto cluster, co_await describe_cluster(client));
   size_t with_rack = 0;
   for (const client::ClusterNode& node : cluster.nodes) {
@@ -163,42 +187,83 @@ Task<AdminResult<ReassignmentPlan>> plan_reassignment(Client& client, PlanReassi
                                     "Another partition reassignment is in progress.");
   }
   KZ_CO_TRY(const auto cluster, co_await describe_cluster(client));
-  KZ_CO_RETURN_IF_ERROR(check_target_brokers(plan.proposed, cluster.broker_ids()));
+  KZ_CO_RETURN_IF_ERROR(check_target_brokers(client, plan.proposed, cluster.broker_ids()));
   std::set<std::string> topics = options.spec.topics();
   KZ_CO_TRY(plan.current, co_await fetch_replica_map(client, std::move(topics)));
   std::erase_if(plan.current, [&](const auto& entry) { return !plan.proposed.contains(entry.first); });
   if (!options.allow_replication_factor_change) {
     // Controllers before Kafka 4 cannot check this, so the client does. It rejects the whole plan, whereas a Kafka 4
     // controller would start the other partitions.
-    if (const std::string changes = factor_changes(plan.in_progress, plan.proposed, plan.current); !changes.empty()) {
+    if (const std::string changes = plan.factor_changes(); !changes.empty()) {
       co_return reassignment_conflict(ErrorCode::kInvalidReplicationFactor,
                                       "Error reassigning partition(s):" + changes);
     }
   }
+  std::vector<TopicPartition> missing;
+  for (const auto& entry : plan.proposed) {
+    if (!plan.current.contains(entry.first)) missing.push_back(entry.first);
+  }
+  if (!missing.empty()) {
+    co_return std::unexpected(
+        AdminError::of(ErrorCode::kUnknownTopicOrPartition, "Unable to find partition: " + join(missing, ", ")));
+  }
+  if (!acts_as_apache(client)) KZ_CO_RETURN_IF_ERROR(co_await check_min_isr(client, plan.basis(), plan.proposed));
   co_return std::move(plan);
 }
 
-std::string factor_changes(const Reassignments& in_progress, const ReplicaMap& proposed, const ReplicaMap& current) {
+ReplicaMap ReassignmentPlan::basis() const { return with_targets(current, in_progress); }
+
+std::string ReassignmentPlan::current_text(const TopicPartition& tp) const {
+  const auto move = in_progress.find(tp);
+  if (move == in_progress.end()) return join(current.at(tp), ",");
+  return fmt::format("{} (moving to {})", join(move->second.origin(), ","), join(move->second.target(), ","));
+}
+
+std::string ReassignmentPlan::factor_changes() const {
   std::string out;
-  for (const auto& [tp, replicas] : proposed) {
-    size_t before = 0;
-    if (const auto move = in_progress.find(tp); move != in_progress.end()) {
-      before = move->second.replicas.size() - move->second.removing.size();  // after that reassignment completes
-    } else if (const auto existing = current.find(tp); existing != current.end()) {
-      before = existing->second.size();
-    }
-    if (before == 0 || before == replicas.size()) continue;  // the controller reports unknown partitions
-    out += fmt::format("\n{}: The replication factor is changed from {} to {}", tp.text(), before, replicas.size());
+  for (const auto& [tp, before] : basis()) {
+    if (const size_t after = proposed.at(tp).size(); after != before.size())
+      out += fmt::format("\n{}: The replication factor is changed from {} to {}", tp.text(), before.size(), after);
   }
   return out;
+}
+
+Task<AdminResult<void>> check_min_isr(Client& client, ReplicaMap current, ReplicaMap proposed) {
+  std::map<std::string, std::set<int64_t>> lowered;  // the new replication factors, by topic
+  for (const auto& [tp, replicas] : proposed) {
+    if (replicas.size() < current.at(tp).size()) lowered[tp.topic].insert(std::ssize(replicas));
+  }
+  if (lowered.empty()) co_return AdminResult<void>();
+  DescribeConfigsOptions describe;
+  for (const auto& topic : lowered) describe.names.push_back(topic.first);
+  describe.keys.emplace().push_back("min.insync.replicas");
+  const DescribedConfigs described = co_await describe_configs(client, std::move(describe));
+  for (const auto& [topic, entries] : described) {
+    if (!entries) co_return std::unexpected(entries.error());
+    for (const ConfigEntry& entry : *entries) {
+      const int64_t factor = *lowered.at(topic).begin();
+      if (factor >= leading_integer<int64_t>(entry.value.value_or("")).value_or(0)) continue;
+      co_return std::unexpected(AdminError::illegal_state(
+          fmt::format("topic {} has min.insync.replicas={}, which a replication factor of {} cannot satisfy; "
+                      "lower the topic's min.insync.replicas first",
+                      topic, *entry.value, factor)));
+    }
+  }
+  co_return AdminResult<void>();
+}
+
+std::unexpected<AdminError> replicas_changed(const TopicPartition& tp, const Replicas& planned_from,
+                                             const Replicas& now) {
+  return std::unexpected(AdminError::illegal_state(
+      fmt::format("the replicas of {} were {} when the plan was made, and are now {}; nothing was changed", tp.text(),
+                  join(planned_from, ","), now.empty() ? "deleted" : join(now, ","))));
 }
 
 PartitionMoves plan_moves(const Reassignments& in_progress, const ReplicaMap& proposed, const ReplicaMap& current) {
   PartitionMoves moves;
   for (const auto& [tp, r] : in_progress) {
     PartitionMove& move = moves[tp];
-    move.sources.insert(r.replicas.begin(), r.replicas.end());
-    for (const BrokerId id : r.adding) move.sources.erase(id);
+    for (const BrokerId id : r.origin()) move.sources.insert(id);
     move.destinations.insert(r.adding.begin(), r.adding.end());
   }
   for (const auto& [tp, replicas] : proposed) {
@@ -233,11 +298,9 @@ std::set<BrokerId> moving_brokers(const PartitionMoves& moves) {
 
 Task<AdminResult<AlterConfigsOptions>> plan_throttled_replicas(Client& client,
                                                                std::map<std::string, ConfigChanges> topics) {
-  DescribeConfigsOptions describe;
-  for (const auto& topic : topics) describe.names.push_back(topic.first);
-  describe.keys.emplace().push_back(kLeaderThrottledReplicas);
-  describe.keys->push_back(kFollowerThrottledReplicas);
-  const DescribedConfigs described = co_await describe_configs(client, std::move(describe));
+  std::vector<std::string> names;
+  for (const auto& topic : topics) names.push_back(topic.first);
+  const DescribedConfigs described = co_await describe_throttled_replicas(client, std::move(names));
   const bool append = brokers_can_append(client);
   AlterConfigsOptions out{.operation = append ? ConfigOperation::kAppend : ConfigOperation::kSet};
   for (const auto& [topic, entries] : described) {
@@ -310,6 +373,56 @@ Task<AdminResult<void>> clear_topic_throttles(Client& client, std::set<std::stri
     options.resources[topic] = {{kLeaderThrottledReplicas, std::nullopt}, {kFollowerThrottledReplicas, std::nullopt}};
   }
   return incremental_alter_configs(client, std::move(options));
+}
+
+Task<AdminResult<MoveThrottle>> find_move_throttle(Client& client, std::set<TopicPartition> partitions,
+                                                   Reassignments in_progress) {
+  std::vector<std::string> names;
+  for (const TopicPartition& tp : partitions) {
+    if (names.empty() || names.back() != tp.topic) names.push_back(tp.topic);
+  }
+  const DescribedConfigs described = co_await describe_throttled_replicas(client, std::move(names));
+  MoveThrottle out;
+  for (const auto& [topic, entries] : described) {
+    if (!entries && entries.error().code == AdminErrc::kNotFound) continue;
+    if (!entries) co_return std::unexpected(entries.error());
+    for (const ConfigEntry& entry : *entries) {
+      const std::vector<std::string> items = comma_list(entry.value.value_or(""));
+      std::vector<std::string> kept;
+      for (const std::string& item : items) {
+        if (partitions.contains({topic, leading_integer<int32_t>(item).value_or(-1)})) {
+          out.brokers.insert(leading_integer<BrokerId>(item.substr(item.find(':') + 1)).value_or(-1));
+        } else {
+          kept.push_back(item);
+        }
+      }
+      if (kept == items) continue;
+      out.lists.push_back({topic, entry.name, *entry.value, std::nullopt});
+      if (!kept.empty()) out.lists.back().after = join(kept, ",");
+    }
+  }
+  for (const auto& [tp, other] : in_progress) {
+    if (partitions.contains(tp)) continue;
+    for (const BrokerId id : other.replicas) out.brokers.erase(id);
+  }
+  co_return std::move(out);
+}
+
+Task<AdminResult<void>> remove_move_throttle(Client& client, std::set<TopicPartition> partitions) {
+  ListReassignmentsOptions all_partitions;
+  KZ_CO_TRY(const Reassignments in_progress, co_await list_reassignments(client, std::move(all_partitions)));
+  for (const auto& entry : in_progress) partitions.erase(entry.first);
+  KZ_CO_TRY(const MoveThrottle removal, co_await find_move_throttle(client, std::move(partitions), in_progress));
+  if (removal.lists.empty()) co_return AdminResult<void>();
+  AlterConfigsOptions topics;
+  for (const MoveThrottle::List& list : removal.lists) topics.resources[list.topic].emplace_back(list.key, list.after);
+  KZ_CO_RETURN_IF_ERROR(co_await incremental_alter_configs(client, std::move(topics)));
+  std::map<BrokerId, ConfigChanges> brokers;
+  for (const BrokerId id : removal.brokers)
+    brokers[id] = {{kLeaderThrottledRate, std::nullopt}, {kFollowerThrottledRate, std::nullopt}};
+  auto cleared = co_await alter_broker_configs(client, std::move(brokers));
+  if (!cleared && cleared.error().details().offline_brokers.empty()) co_return std::move(cleared);
+  co_return AdminResult<void>();
 }
 
 Task<RejectedPartitions> start_reassignment(Client& client, ReplicaMap proposed) {

@@ -31,11 +31,12 @@ struct PlacementOptions {
   bool rack_aware = true;
 };
 struct Placement {
-  ReplicaMap current;
+  ReplicaMap current;                      // for a partition that is moving, its target; see describe_placement()
   std::vector<kafka::BrokerRack> brokers;  // sorted by id
 };
 // Fetches the input of propose_assignment(). With rack_aware, fails with kIllegalState and INVALID_REPLICA_ASSIGNMENT
-// if only some of the brokers have a rack.
+// if only some of the brokers have a rack. A client with apache_messages gets both the old and the new replicas of a
+// moving partition, as Apache's tool does, and so does a user who may not list the reassignments.
 Task<AdminResult<Placement>> describe_placement(Client& client, PlacementOptions options);
 
 // Assigns every topic from scratch, keeping its partition count and the replication factor of its first partition.
@@ -69,19 +70,34 @@ struct PlanReassignmentOptions {
   bool allow_replication_factor_change = true;
 };
 struct ReassignmentPlan {
-  ReplicaMap proposed;
-  ReplicaMap current;  // of the proposed partitions; lacks those that do not exist, which the controller will reject
-  LogDirTargets log_dirs;
-  Reassignments in_progress;
+  ReplicaMap proposed{};
+  ReplicaMap current{};  // of the proposed partitions, as in the metadata: a moving one has its old and new replicas
+  LogDirTargets log_dirs{};
+  Reassignments in_progress{};
+
+  // The replicas that the proposed partitions will have without this plan. The plan holds while they stay the same.
+  ReplicaMap basis() const;
+  // The present replicas of a proposed partition: "0,1", or "0,1 (moving to 0,2)".
+  std::string current_text(const TopicPartition& tp) const;
+  // Describes each partition whose replication factor would change, on a line that starts with '\n'. Empty if none
+  // does.
+  std::string factor_changes() const;
 };
-// Checks the spec against the cluster. Changes nothing. Besides the errors of check_reassignment(), the client reports:
+// Checks the spec against the cluster. Changes nothing. Besides the errors of check_reassignment() and, unless the
+// client has apache_messages, those of check_min_isr(), the client reports:
 //   kIllegalState, REASSIGNMENT_IN_PROGRESS     unless `additional` is set
 //   kInvalidArgument, BROKER_NOT_AVAILABLE      for an offline or unknown broker; see ErrorDetails::live_brokers
+//   kNotFound                                   for a topic or partition that does not exist
 //   kIllegalState, INVALID_REPLICATION_FACTOR   unless allow_replication_factor_change is set
 Task<AdminResult<ReassignmentPlan>> plan_reassignment(Client& client, PlanReassignmentOptions options);
 
-// Describes each partition whose replication factor would change, on a line that starts with '\n'. Empty if none does.
-std::string factor_changes(const Reassignments& in_progress, const ReplicaMap& proposed, const ReplicaMap& current);
+// Fails with kIllegalState if a partition would lose replicas and have fewer than min.insync.replicas. `current` must
+// have all partitions of `proposed`.
+Task<AdminResult<void>> check_min_isr(Client& client, ReplicaMap current, ReplicaMap proposed);
+
+// The kIllegalState error for a partition that no longer has the replicas on which a plan was based.
+std::unexpected<AdminError> replicas_changed(const TopicPartition& tp, const Replicas& planned_from,
+                                             const Replicas& now);
 
 // ---- Throttles (KIP-73) ----
 
@@ -114,6 +130,22 @@ Task<AdminResult<void>> throttle_log_dir_moves(Client& client, LogDirTargets tar
 Task<AdminResult<std::set<BrokerId>>> find_throttled_brokers(Client& client, ReassignmentSpec spec);
 Task<AdminResult<void>> clear_broker_throttles(Client& client, std::set<BrokerId> brokers);
 Task<AdminResult<void>> clear_topic_throttles(Client& client, std::set<std::string> topics);
+
+// The throttle of some partitions, as the changes that remove it. Other throttled replicas stay, and so do the rates of
+// the brokers that take part in other reassignments.
+struct MoveThrottle {
+  struct List {
+    std::string topic, key, before;
+    std::optional<std::string> after;  // nullopt deletes the key
+  };
+  std::vector<List> lists{};     // empty if the partitions are not throttled
+  std::set<BrokerId> brokers{};  // they lose their leader and follower rates
+};
+Task<AdminResult<MoveThrottle>> find_move_throttle(Client& client, std::set<TopicPartition> partitions,
+                                                   Reassignments in_progress);
+// Removes the throttle of those of the partitions that are not moving. Call it after a cancellation or a
+// failed start. Skips brokers that are down: without the lists, their rates apply to nothing.
+Task<AdminResult<void>> remove_move_throttle(Client& client, std::set<TopicPartition> partitions);
 
 // ---- Starting and verifying ----
 

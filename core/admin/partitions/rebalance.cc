@@ -48,26 +48,6 @@ std::unexpected<AdminError> taken_over() {
   return rebalance_conflict("a later rebalance or decommission has taken over from this one");
 }
 
-// With fewer replicas than min.insync.replicas, a topic loses the guarantee that the setting gives. The snapshot and
-// the plan must outlive the task.
-Task<AdminResult<void>> check_lowered_factors(Client& client, const ClusterSnapshot& snapshot,
-                                              const RebalancePlan& plan) {
-  std::set<std::string> checked;
-  for (const PlannedMove& move : plan.moves) {
-    if (move.target.size() >= move.current.size() || !checked.insert(move.partition.topic).second) continue;
-    ClusterSnapshot sample;
-    sample.partitions.push_back(*snapshot.find(move.partition));
-    KZ_CO_TRY(sample, co_await add_min_isr(client, std::move(sample), move.current.front()));
-    const int32_t min_isr = sample.partitions.front().min_isr;
-    if (std::ssize(move.target) >= min_isr) continue;
-    co_return std::unexpected(AdminError::illegal_state(
-        fmt::format("topic {} has min.insync.replicas={}, which a replication factor of {} cannot satisfy; "
-                    "lower the topic's min.insync.replicas first",
-                    move.partition.topic, min_isr, move.target.size())));
-  }
-  co_return AdminResult<void>();
-}
-
 // Sends the requests that a MoveScheduler calls for.
 class RebalanceRun {
  public:
@@ -93,11 +73,21 @@ class RebalanceRun {
       co_return std::unexpected(std::move(error));
     }
     if (outcome && !result_.canceled) outcome = co_await check_decommissioned();
-    if (!outcome) co_return std::unexpected(std::move(outcome.error()));
-    co_return std::move(result_);
+    if (outcome) co_return std::move(result_);
+    outcome.error().message += work_done_text();
+    co_return std::unexpected(std::move(outcome.error()));
   }
 
  private:
+  std::string work_done_text() const {
+    if (result_.progress.partitions_total == 0) return "";
+    std::string text = fmt::format(" ({} of {} moves completed, {} reverted", scheduler_.partitions_done(),
+                                   result_.progress.partitions_total, result_.partitions_reverted);
+    if (!result_.unrestored_brokers.empty())
+      text += "; the throttle stays on " + brokers_text(result_.unrestored_brokers) + " until a run after its restart";
+    return text + ")";
+  }
+
   Task<AdminResult<void>> move_all() {
     if (!options_.throttle) {  // an earlier run may have had one
       KZ_CO_RETURN_IF_ERROR(co_await throttles_.restore());
@@ -152,9 +142,13 @@ class RebalanceRun {
       if (!throttled) co_return std::move(throttled);
     }
     if (targets.empty()) co_return AdminResult<void>();
-    RejectedPartitions rejected = co_await start_reassignment(client_, std::move(targets));
+    RejectedPartitions rejected = co_await start_reassignment(client_, targets);
     for (auto& [tp, error] : rejected) {
       if (error.code == AdminErrc::kNotFound) continue;  // deleted; a later poll notices it
+      // The controller's own text for this shows Scala's collections.
+      const Replicas down = without_brokers(targets[tp], live_brokers_);
+      if (error.kafka_error == kafka::ErrorCode::kInvalidReplicaAssignment && !down.empty())
+        error.message = brokers_text(down) + " went down";
       error.message = fmt::format("cannot reassign partition {}: {}", tp.text(), error.message);
       co_return std::unexpected(std::move(error));
     }
@@ -248,19 +242,24 @@ Task<AdminResult<RebalancePlan>> plan_rebalance(Client& client, RebalanceOptions
   if (moving != snapshot.partitions.end() && !records.run_id) {
     co_return rebalance_conflict(fmt::format("another tool is reassigning partition {}", moving->partition.text()));
   }
+  if (options.approved && records.run_id && records.run_id != options.approved->unfinished_run)
+    co_return rebalance_conflict("another rebalance or decommission has begun since the plan was made");
   std::vector<BrokerId> live = snapshot.broker_ids();
   std::vector<BrokerId> leaving = live;
   std::erase_if(leaving, [&](BrokerId id) { return !options.decommission.contains(id); });
   KZ_CO_RETURN_IF_ERROR(co_await check_nothing_set_aside(client, std::move(leaving)));
   KZ_CO_TRY(snapshot, co_await add_sizes(client, std::move(snapshot), std::move(live)));
-  AdminResult<RebalancePlan> plan = compute_rebalance_plan(snapshot, options);
-  if (plan && options.replication_factor) {
-    KZ_CO_RETURN_IF_ERROR(co_await check_lowered_factors(client, snapshot, *plan));
+  KZ_CO_TRY(RebalancePlan plan, compute_rebalance_plan(snapshot, options));
+  ReplicaMap current, proposed;
+  for (const PlannedMove& move : plan.moves) {
+    current[move.partition] = move.current;
+    proposed[move.partition] = move.target;
   }
-  if (plan) {
-    const auto is_live = [&](const auto& entry) { return snapshot.brokers.contains(entry.first); };
-    plan->resumes = records.run_id || std::ranges::any_of(records.earlier_rates, is_live);
-  }
+  if (options.replication_factor || options.approved)
+    KZ_CO_RETURN_IF_ERROR(co_await check_min_isr(client, std::move(current), std::move(proposed)));
+  const auto is_live = [&](const auto& entry) { return snapshot.brokers.contains(entry.first); };
+  plan.unfinished_run = records.run_id;
+  plan.resumes = records.run_id || std::ranges::any_of(records.earlier_rates, is_live);
   co_return std::move(plan);
 }
 

@@ -15,7 +15,8 @@
 namespace kz::admin {
 
 // Reads the cluster and calls compute_rebalance_plan(). Changes nothing. Besides the errors of that function, fails
-// with kIllegalState and REASSIGNMENT_IN_PROGRESS if another tool is reassigning partitions.
+// with kIllegalState and REASSIGNMENT_IN_PROGRESS if another tool is reassigning partitions, or if another run has
+// begun since the approved plan was made.
 Task<AdminResult<RebalancePlan>> plan_rebalance(Client& client, RebalanceOptions options);
 
 struct RebalanceProgress {
@@ -61,7 +62,8 @@ void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const Reb
 // every case the earlier throttles are then restored. If the task is destroyed or the process is killed, the moves in
 // flight continue with their throttle, and the next run adopts them and restores the earlier throttles.
 //
-// A new run takes over from one that is still active, which then fails without reverting anything. Errors:
+// A new run takes over from one that is still active, which then fails without reverting anything. The message of
+// any other failure says what was done. Errors:
 //   kTimeout                                  no progress for stall_timeout; the message says what waits for whom
 //   kIllegalState, REASSIGNMENT_IN_PROGRESS   another run took over, or another tool changed a partition of the plan
 //   kIllegalState, REPLICA_NOT_AVAILABLE      a decommissioned broker still has replicas, such as skipped partitions

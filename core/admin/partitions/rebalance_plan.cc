@@ -60,6 +60,10 @@ class RebalancePlanner {
   AdminResult<RebalancePlan> make_plan() {
     KZ_RETURN_IF_ERROR(add_brokers());
     for (const PartitionSnapshot* p : interleaved_partitions(snapshot_)) KZ_RETURN_IF_ERROR(add_partition(*p));
+    if (options_.approved) {
+      KZ_RETURN_IF_ERROR(adopt(options_.approved->moves));
+      return collect();
+    }
     KZ_RETURN_IF_ERROR(place_replicas());
     if (!decommissioning()) layout_.balance();
     for (size_t i = 0; i < entries_.size(); ++i) entries_[i].target = layout_.replicas(i);
@@ -73,6 +77,7 @@ class RebalancePlanner {
     const PartitionSnapshot* state;
     size_t factor;
     bool movable;
+    bool must_change;
     Replicas current;
     Replicas target{};
   };
@@ -98,7 +103,7 @@ class RebalancePlanner {
   AdminResult<void> add_partition(const PartitionSnapshot& p) {
     const bool selected = options_.topics.empty() || options_.topics.contains(p.partition.topic);
     if (!selected && !p.reassigning) return {};
-    const Replicas assigned = without_brokers(p.replicas, p.removing);
+    const Replicas assigned = p.target();
     Replicas offline, leaving;
     for (const BrokerId id : assigned) {
       if (!snapshot_.is_online(p, id)) offline.push_back(id);
@@ -114,7 +119,7 @@ class RebalancePlanner {
     if (movable) KZ_RETURN_IF_ERROR(check_feasible(p, factor, !leaving.empty()));
     layout_.add_partition(p, movable ? without_brokers(without_brokers(assigned, offline), leaving) : assigned,
                           movable);
-    entries_.push_back({&p, factor, movable, without_brokers(p.replicas, p.adding)});
+    entries_.push_back({&p, factor, movable, must_change, p.origin()});
     return {};
   }
 
@@ -129,7 +134,7 @@ class RebalancePlanner {
     }
     if (!loses_broker || !options_.rack_aware) return {};
     std::set<std::string> spanned;
-    for (const BrokerId id : without_brokers(p.replicas, p.removing)) {
+    for (const BrokerId id : p.target()) {
       const auto broker = snapshot_.brokers.find(id);
       if (broker != snapshot_.brokers.end() && broker->second.rack) spanned.insert(*broker->second.rack);
     }
@@ -137,6 +142,34 @@ class RebalancePlanner {
     return infeasible_plan(kafka::ErrorCode::kInvalidReplicaAssignment,
                            fmt::format("partition {} spans {} racks, but only {} would remain", p.partition.text(),
                                        spanned.size(), racks_.size()));
+  }
+
+  // Takes the targets from the approved moves. A partition that has its target already, or is moving there, is fine.
+  AdminResult<void> adopt(const std::vector<PlannedMove>& moves) {
+    const auto outdated = [](const TopicPartition& tp, const std::string& problem) {
+      return std::unexpected(AdminError::illegal_state(
+          fmt::format("the plan no longer holds, because partition {} {}; nothing was changed", tp.text(), problem)));
+    };
+    std::map<TopicPartition, const PlannedMove*> unmatched;
+    for (const PlannedMove& move : moves) unmatched[move.partition] = &move;
+    for (Entry& entry : entries_) {
+      const PartitionSnapshot& p = *entry.state;
+      entry.target = p.target();
+      const auto approved = unmatched.extract(p.partition);
+      if (approved.empty() && (p.reassigning || (entry.movable && entry.must_change)))
+        return outdated(p.partition, p.reassigning ? "has begun to move" : "must move too");
+      if (approved.empty() || approved.mapped()->target == entry.target) continue;
+      const PlannedMove& move = *approved.mapped();
+      if (entry.current != move.current) return replicas_changed(p.partition, move.current, entry.current);
+      if (!snapshot_.brokers.contains(p.leader)) return outdated(p.partition, "has no leader");
+      for (const BrokerId id : move.target) {
+        if (!snapshot_.is_online(p, id))
+          return outdated(p.partition, fmt::format("needs broker {}, which is down", id));
+      }
+      entry.target = move.target;
+    }
+    if (!unmatched.empty()) return outdated(unmatched.begin()->first, "is no longer among its topics");
+    return {};
   }
 
   // Gives each partition its replication factor and its racks. The largest are placed first, so that the small ones
@@ -186,19 +219,23 @@ class RebalancePlanner {
     RebalancePlan plan{.options = options_, .skipped = std::move(skipped_)};
     std::map<BrokerId, BrokerChange> brokers;
     for (const auto& [id, broker] : snapshot_.brokers) brokers[id].rack = broker.rack;
-    const auto add_load = [&](const Replicas& replicas, int64_t bytes, ReplicaLoad BrokerChange::* side) {
+    const auto add_load = [&](const Replicas& replicas, BrokerId leader, int64_t bytes,
+                              ReplicaLoad BrokerChange::* side) {
       for (const BrokerId id : replicas) {
         ReplicaLoad& load = brokers[id].*side;
         ++load.replicas;
-        load.leaders += id == replicas.front() ? 1 : 0;
+        load.leaders += id == leader ? 1 : 0;
         load.bytes += bytes;
       }
     };
+    const PreferredElectionPlan elections = plan_preferred_elections(snapshot_, {});
     for (Entry& entry : entries_) {
       const PartitionSnapshot& p = *entry.state;
-      add_load(entry.current, p.size_bytes, &BrokerChange::before);
-      add_load(entry.target, p.size_bytes, &BrokerChange::after);
-      if (entry.target == entry.current && !p.reassigning) continue;
+      const bool stays = entry.target == entry.current && !p.reassigning;
+      add_load(entry.current, p.leader, p.size_bytes, &BrokerChange::before);
+      add_load(entry.target, stays ? p.leader : entry.target.front(), p.size_bytes, &BrokerChange::after);
+      if (stays && elections.changes.contains(p.partition)) ++plan.leaders_to_elect;
+      if (stays) continue;
       plan.moves.push_back(
           {p.partition, std::move(entry.current), std::move(entry.target), p.size_bytes, p.reassigning});
     }
@@ -271,7 +308,8 @@ void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const Reb
                              {"brokers", value_from(plan.brokers)},
                              {"skipped", value_from(plan.skipped)},
                              {"bytes_to_copy", plan.bytes_to_copy()},
-                             {"resumes", plan.resumes}};
+                             {"resumes", plan.resumes},
+                             {"leaders_to_elect", plan.leaders_to_elect}};
 }
 
 }  // namespace kz::admin

@@ -20,16 +20,6 @@
 
 namespace kz::admin {
 
-struct RebalanceOptions {
-  // The brokers to move all replicas off. If there are any, only their partitions change, and `topics` and
-  // `replication_factor` must be unset.
-  std::set<BrokerId> decommission{};
-  std::set<std::string> topics{};               // balance only these topics; empty: all, including internal ones
-  std::optional<int32_t> replication_factor{};  // the new factor of those topics
-  bool rack_aware = true;
-  int32_t disk_percent_max = 80;  // no data is copied to a broker whose disks would then be fuller than this
-};
-
 struct PlannedMove {
   TopicPartition partition{};
   Replicas current{};  // without the replicas that a reassignment in progress is adding
@@ -44,10 +34,29 @@ struct PlannedMove {
 // {"topic", "partition", "replicas", "proposed", "size_bytes", "bytes_to_copy", "in_progress"}
 void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const PlannedMove& move);
 
+// What a user has approved of a RebalancePlan.
+struct ApprovedRebalance {
+  std::vector<PlannedMove> moves{};  // only `partition`, `current` and `target` are used
+  std::optional<int64_t> unfinished_run{};
+};
+
+struct RebalanceOptions {
+  // The brokers to move all replicas off. If there are any, only their partitions change, and `topics` and
+  // `replication_factor` must be unset.
+  std::set<BrokerId> decommission{};
+  std::set<std::string> topics{};               // balance only these topics; empty: all, including internal ones
+  std::optional<int32_t> replication_factor{};  // the new factor of those topics
+  bool rack_aware = true;
+  int32_t disk_percent_max = 80;  // no data is copied to a broker whose disks would then be fuller than this
+  // Set to check an earlier plan, made with the same options, instead of choosing moves. The result then has the
+  // approved moves that remain to be done, with their present sizes.
+  std::optional<ApprovedRebalance> approved{};
+};
+
 // What a broker holds of the topics that the plan covers.
 struct ReplicaLoad {
   int64_t replicas = 0;
-  int64_t leaders = 0;  // preferred leaders
+  int64_t leaders = 0;  // the partitions that it leads; a partition that moves gets its preferred leader
   int64_t bytes = 0;
 };
 struct BrokerChange {
@@ -80,10 +89,13 @@ struct RebalancePlan {
   // An earlier run has not finished, or has left throttles to restore. Run the plan even if it has no moves. Only
   // plan_rebalance() in rebalance.h sets this.
   bool resumes = false;
+  std::optional<int64_t> unfinished_run{};  // the id of that run, if it has not finished
+  // The partitions that do not move, and whose leader a preferred election would change.
+  int64_t leaders_to_elect = 0;
 
   int64_t bytes_to_copy() const;
 };
-// {"moves", "brokers", "skipped", "bytes_to_copy", "resumes"}
+// {"moves", "brokers", "skipped", "bytes_to_copy", "resumes", "leaders_to_elect"}
 void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const RebalancePlan& plan);
 
 // The snapshot needs reassignments and sizes. Reassignments in progress become moves of the plan. Errors:
@@ -92,6 +104,7 @@ void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const Reb
 //   kIllegalState, INVALID_REPLICATION_FACTOR    too few brokers remain for a replication factor
 //   kIllegalState, INVALID_REPLICA_ASSIGNMENT    too few racks remain, or only some brokers have a rack
 //   kIllegalState, KAFKA_STORAGE_ERROR           a replica that must move fits on no broker within disk_percent_max
+//   kIllegalState                                the approved moves no longer fit the cluster
 // A broker to decommission that has no replicas, or is unknown, is not an error.
 AdminResult<RebalancePlan> compute_rebalance_plan(const ClusterSnapshot& snapshot, const RebalanceOptions& options);
 

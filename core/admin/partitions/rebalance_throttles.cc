@@ -267,6 +267,7 @@ Task<AdminResult<std::vector<BrokerId>>> RebalanceThrottles::restore() {
   for (const BrokerId id : cluster.broker_ids()) {
     if (!earlier_rates_.contains(id)) continue;
     done = co_await write_broker_rates(client_, id, earlier_rates_.at(id));
+    if (!done && done.error().code == AdminErrc::kTimeout) continue;  // a killed broker stays registered for a while
     if (done) done = co_await write_rate_backup(client_, id, earlier_rates_.at(id), false);
     if (!done) co_return std::unexpected(std::move(done.error()));
     earlier_rates_.erase(id);

@@ -357,6 +357,9 @@ def test_reassignment_and_election(api, change, topic):
     change("reassignments", {"partitions": [{**one, "replicas": [target]}], "throttle": 1024}, adding, ([[target]], 2))
     assert api.error("clear-throttles", {"topics": [topic]})["code"] == "conflict"
     change("cancel-reassignments", {"partitions": [one]}, adding, ([], 1))
+    kzlib.wait_for("the throttle to be removed", lambda: overrides(api, f"brokers/{source}") == {})
+    api.post(f"topics/{topic}/config", {"set": {"leader.replication.throttled.replicas": "*"}})
+    kzlib.wait_for("the throttle", lambda: overrides(api, f"topics/{topic}"))
     change(
         "clear-throttles",
         {"topics": [topic]},

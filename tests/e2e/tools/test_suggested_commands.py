@@ -46,7 +46,8 @@ def test_a_name_that_looks_like_a_command_is_shown_unchanged(cluster):
 
 
 @pytest.mark.parametrize(
-    "words", ["topics describe ordrs", "get-offsets --topic ordrs", "produce ordrs", "consume ordrs", "configs get ordrs"]
+    "words",
+    ["topics describe ordrs", "get-offsets --topic ordrs", "produce ordrs", "consume ordrs", "configs get ordrs"],
 )
 def test_a_misspelled_topic_gets_the_similar_name(cluster, words):
     assert "hint: did you mean orders? " in cluster.tool(*words.split(), input="x\n", check=1).stderr

@@ -24,6 +24,8 @@ class Input {
   // Numbers and booleans are parsed from the strings, and lists are comma-separated.
   static Input from_query(const std::map<std::string, std::string>& parameters);
 
+  // Whether the field is present and has not been read yet.
+  bool has(std::string_view key) const { return fields_->contains(key) && !fields_->at(key).is_null(); }
   // A name or a setting: it fits a string of Kafka's protocol and has no NUL character.
   std::optional<std::string> maybe_text(std::string_view key);
   std::string text(std::string_view key) { return required(key, maybe_text(key)); }

@@ -1,5 +1,6 @@
 #include "cmd/ui/api/common/rebalancer.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace kz::cmd::ui {
@@ -19,7 +20,7 @@ ApiResult<void> Rebalancer::check_idle() const {
 void Rebalancer::start(RebalanceRun run, admin::RebalancePlan plan, EndListener on_end) {
   KZ_ASSERT(check_idle().has_value());
   run.decommission = plan.options.decommission;
-  run.started_ms = client_.now().wall_ms;
+  run.started_ms = std::max(client_.now().wall_ms, latest_ ? latest_->started_ms + 1 : 0);
   run.result.progress.partitions_total = std::ssize(plan.moves);
   run.result.progress.bytes_total = plan.bytes_to_copy();
   latest_ = std::move(run);

@@ -20,8 +20,9 @@ struct RebalanceRun {
   std::optional<std::string> user{};
   std::set<BrokerId> decommission{};
   std::optional<int64_t> throttle{};  // in bytes per second
+  admin::ReplicaMap targets{};        // of its moves
   State state = State::kRunning;
-  int64_t started_ms = 0;  // since the epoch
+  int64_t started_ms = 0;  // since the epoch; no two runs have the same, so it identifies the run
   std::optional<int64_t> ended_ms{};
   admin::RebalanceResult result{};  // only its progress is set before the run ends
   std::optional<ApiError> error{};  // set in kFailed
@@ -39,7 +40,7 @@ class Rebalancer {
 
   // Fails with kConflict if a run is active or stop() was called.
   ApiResult<void> check_idle() const;
-  // check_idle() must succeed. Only the summary, the user and the throttle of `run` are used.
+  // check_idle() must succeed. Only the summary, the user, the throttle and the targets of `run` are used.
   void start(RebalanceRun run, admin::RebalancePlan plan, EndListener on_end);
   // Makes an active run revert its moves in flight, restore the throttles and end.
   void cancel();

@@ -1,10 +1,12 @@
 #include <fmt/format.h>
 #include <algorithm>
 #include <boost/json.hpp>
+#include <ranges>
 #include <utility>
 
 #include "cmd/kafka_client/reassignment_file.h"
 #include "cmd/ui/api/handlers/handlers.h"
+#include "core/admin/partitions/leader_balance.h"
 #include "core/admin/partitions/reassignment_plan.h"
 #include "core/admin/transactions.h"
 
@@ -28,13 +30,17 @@ ShellCommand reassign_command(const Call& call, std::string_view action, const a
 ApiResult<void> first_rejection(const admin::RejectedPartitions& rejected, size_t requested) {
   if (rejected.empty()) return {};
   ApiError error = rejected.begin()->second;
-  error.message = fmt::format("The change failed for {} of {} partitions. {}: {}", rejected.size(), requested,
-                              rejected.begin()->first.text(), error.message);
+  error.message = fmt::format("The change was applied to {} of {} partitions. {}: {}", requested - rejected.size(),
+                              requested, rejected.begin()->first.text(), error.message);
   return std::unexpected(std::move(error));
 }
 
 Task<admin::AdminResult<admin::Reassignments>> all_reassignments(Call& call) {
   return admin::list_reassignments(call.client(), {});
+}
+
+Task<admin::AdminResult<admin::ClusterSnapshot>> fetch_leaders_and_replicas(Call& call) {
+  return admin::fetch_snapshot(call.client(), {.reassignments = false});
 }
 
 void need_throttle_permissions(Call& call) {
@@ -81,14 +87,13 @@ Response start_reassignment(Call& call) {
   KZ_CO_RETURN_IF_ERROR(call.cluster->rebalancer().check_idle());
   call.needs(kafka::AclOperation::kAlter, kafka::ResourceType::kCluster);
   KZ_CO_TRY(const auto plan, co_await admin::plan_reassignment(call.client(), std::move(options)));
-  for (const auto& entry : plan.proposed) {
-    const auto current = plan.current.find(entry.first);
-    if (current == plan.current.end()) co_return std::unexpected(admin::AdminError::no_such_partition(entry.first));
-    call.change.add("replicas of " + entry.first.text(), id_list(current->second), id_list(entry.second));
+  for (const auto& [tp, basis] : plan.basis()) {
+    const std::string proposed = id_list(plan.proposed.at(tp));
+    KZ_CO_RETURN_IF_ERROR(call.based_on("the replica list of " + tp.text(), id_list(basis), proposed));
+    call.change.add("replicas of " + tp.text(), plan.current_text(tp), proposed);
   }
   ShellCommand command = reassign_command(call, "--execute", plan.proposed);
-  if (!admin::factor_changes(plan.in_progress, plan.proposed, plan.current).empty())
-    call.change.warnings.emplace_back("The replication factor changes.");
+  if (!plan.factor_changes().empty()) call.change.warnings.emplace_back("The replication factor changes.");
   if (!plan.in_progress.empty()) {
     call.change.warnings.emplace_back("Other reassignments are in progress.");
     command.word("--additional");
@@ -99,15 +104,25 @@ Response start_reassignment(Call& call) {
   }
   call.change.add_command(command);
   if (call.dry_run) co_return call.change_result();
+  admin::AdminResult<void> throttled;
   if (throttle) {
     need_throttle_permissions(call);
-    KZ_CO_RETURN_IF_ERROR(co_await admin::throttle_replication(
-        call.client(), admin::plan_moves(plan.in_progress, plan.proposed, plan.current), *throttle, false));
-    call.needs(kafka::AclOperation::kAlter, kafka::ResourceType::kCluster);
+    throttled = co_await admin::throttle_replication(
+        call.client(), admin::plan_moves(plan.in_progress, plan.proposed, plan.current), *throttle, false);
   }
-  const auto rejected = co_await admin::start_reassignment(call.client(), plan.proposed);
-  KZ_CO_RETURN_IF_ERROR(first_rejection(rejected, plan.proposed.size()));
-  co_return call.change_result();
+  ApiResult<void> started = throttled;
+  if (throttled) {
+    call.needs(kafka::AclOperation::kAlter, kafka::ResourceType::kCluster);
+    started = first_rejection(co_await admin::start_reassignment(call.client(), plan.proposed), plan.proposed.size());
+  }
+  if (started) co_return call.change_result();
+  if (throttle) {
+    const auto keys = std::views::keys(plan.proposed);
+    std::set<TopicPartition> partitions(keys.begin(), keys.end());
+    const auto removed = co_await admin::remove_move_throttle(call.client(), std::move(partitions));
+    if (!removed && throttled) started.error().message += " The throttle stays until you remove it.";
+  }
+  co_return std::unexpected(std::move(started.error()));
 }
 
 Response cancel_reassignments(Call& call) {
@@ -119,18 +134,42 @@ Response cancel_reassignments(Call& call) {
   call.needs(kafka::AclOperation::kAlter, kafka::ResourceType::kCluster);
   KZ_CO_TRY(const auto active, co_await all_reassignments(call));
   admin::ReplicaMap original;
-  for (const auto& entry : active) {
-    if (!partitions.contains(entry.first)) continue;
-    admin::Replicas& replicas = original[entry.first] = entry.second.replicas;
-    std::erase_if(replicas, [&entry](BrokerId id) { return std::ranges::count(entry.second.adding, id) > 0; });
-    call.change.add("replicas of " + entry.first.text(), id_list(entry.second.replicas), id_list(replicas));
+  std::set<TopicPartition> moving;
+  for (const auto& [tp, move] : active) {
+    if (!partitions.contains(tp)) continue;
+    moving.insert(tp);
+    original[tp] = move.origin();
+    KZ_CO_RETURN_IF_ERROR(call.based_on("the target of " + tp.text(), id_list(move.target())));
+    KZ_CO_RETURN_IF_ERROR(call.based_on("the replica list of " + tp.text(), id_list(move.origin())));
+    call.change.add("replicas of " + tp.text(), id_list(move.replicas), id_list(move.origin()));
   }
-  if (original.empty()) co_return api_failure(ApiErrc::kConflict, "None of these partitions is being reassigned");
-  call.change.add_command(reassign_command(call, "--cancel", original).word("--preserve-throttles"));
+  if (moving.empty() && call.basis.empty())
+    co_return api_failure(ApiErrc::kConflict, "None of these partitions is being reassigned");
+  if (moving.empty()) {  // either the request is repeated, or the moves have completed
+    KZ_CO_TRY(const auto snapshot, co_await fetch_leaders_and_replicas(call));
+    for (const admin::PartitionSnapshot& p : snapshot.partitions) {
+      if (partitions.contains(p.partition))
+        KZ_CO_RETURN_IF_ERROR(call.based_on("the replica list of " + p.partition.text(), id_list(p.replicas)));
+    }
+    co_return call.change_result();
+  }
+  // A principal that may not read the throttles can still cancel.
+  const auto removal =
+      (co_await admin::find_move_throttle(call.client(), moving, active)).value_or(admin::MoveThrottle());
+  for (const auto& list : removal.lists) call.change.add(list.key + " of " + list.topic, list.before, list.after);
+  for (const BrokerId id : removal.brokers)
+    call.change.add(fmt::format("broker {}", id), "any throttled rates", std::nullopt);
+  ShellCommand command = reassign_command(call, "--cancel", original);
+  call.change.add_command(removal.lists.empty() ? command.word("--preserve-throttles") : command);
   if (call.dry_run) co_return call.change_result();
-  KZ_CO_TRY(const auto canceled, co_await admin::cancel_reassignments(call.client(), partitions));
+  KZ_CO_TRY(const auto canceled, co_await admin::cancel_reassignments(call.client(), moving));
+  admin::AdminResult<void> removed;
+  if (!removal.lists.empty()) removed = co_await admin::remove_move_throttle(call.client(), moving);
   KZ_CO_RETURN_IF_ERROR(first_rejection(canceled.rejected, canceled.active.size()));
-  co_return call.change_result();
+  if (removed) co_return call.change_result();
+  need_throttle_permissions(call);
+  removed.error().message = "The reassignments were canceled, but their throttle stays: " + removed.error().message;
+  co_return std::unexpected(removed.error());
 }
 
 Response clear_throttles(Call& call) {
@@ -165,30 +204,23 @@ Response elect_leaders(Call& call) {
   call.change.summary = "Move leadership to the preferred replicas";
   std::vector<TopicPartition> named(selected.begin(), selected.end());
   if (!named.empty()) KZ_CO_RETURN_IF_ERROR(co_await admin::verify_partitions(call.client(), std::move(named)));
-  KZ_CO_TRY(const auto topics, co_await admin::list_topics(call.client()));
+  KZ_CO_TRY(const auto snapshot, co_await fetch_leaders_and_replicas(call));
+  const admin::PreferredElectionPlan plan = admin::plan_preferred_elections(snapshot, selected);
   admin::ElectLeadersOptions options;
   options.partitions.emplace();
   json::array listed;
-  size_t out_of_sync = 0;
-  for (const auto& topic : topics) {
-    for (const auto& p : topic.second.partitions) {
-      const TopicPartition tp{topic.first, p.first};
-      const client::PartitionInfo& info = p.second;
-      if ((!selected.empty() && !selected.contains(tp)) || info.replicas.empty() ||
-          info.leader == *info.replicas.begin())
-        continue;
-      if (std::ranges::count(info.isr, *info.replicas.begin()) == 0) {
-        ++out_of_sync;
-        continue;
-      }
-      options.partitions->insert(tp);
-      listed.push_back(json::object{{"topic", tp.topic}, {"partition", tp.partition}});
-      call.change.add("leader of " + tp.text(), std::to_string(info.leader), std::to_string(*info.replicas.begin()));
-    }
+  for (const auto& [tp, leader] : plan.changes) {
+    KZ_CO_RETURN_IF_ERROR(call.based_on("the replica to elect for " + tp.text(), std::to_string(leader.to)));
+    options.partitions->insert(tp);
+    listed.push_back(json::object{{"topic", tp.topic}, {"partition", tp.partition}});
+    call.change.add("leader of " + tp.text(), std::to_string(leader.from), std::to_string(leader.to));
   }
-  if (out_of_sync > 0)
+  if (!listed.empty()) call.change.apply["partitions"] = listed;
+  // An empty basis would let Apply elect whatever needs it by then.
+  if (listed.empty() && call.dry_run) KZ_CO_RETURN_IF_ERROR(call.based_on("the leaders to elect", "none"));
+  if (plan.out_of_sync > 0)
     call.change.warnings.push_back(
-        fmt::format("The preferred replica of {} partition(s) is not in sync.", out_of_sync));
+        fmt::format("The preferred replica of {} partition(s) is not in sync.", plan.out_of_sync));
   ShellCommand command = call.cluster->command("leader-election").option("--election-type", "preferred");
   json::object file;
   file["partitions"] = listed;

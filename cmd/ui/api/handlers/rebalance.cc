@@ -33,6 +33,17 @@ RebalanceRequest read_rebalance_request(Input& body) {
                  fmt::format("must be at least {}, or 0 for no limit", kThrottleMin));
     out.throttle = *throttle == 0 ? std::nullopt : throttle;
   }
+  const auto unfinished_run = body.maybe_integer("unfinished_run", 0);
+  body.require(!unfinished_run || body.has("moves"), "unfinished_run", "requires moves");
+  if (!body.has("moves")) return out;
+  out.options.approved = {.unfinished_run = unfinished_run};
+  for (Input& entry : body.objects("moves")) {
+    out.options.approved->moves.push_back(
+        {{read_topic(entry, "topic"), entry.id("partition")}, entry.ids("replicas"), entry.ids("proposed")});
+    const admin::Replicas& target = out.options.approved->moves.back().target;
+    body.require(!target.empty() && std::set(target.begin(), target.end()).size() == target.size(), "proposed",
+                 "must list at least one broker, and none twice");
+  }
   return out;
 }
 
@@ -71,8 +82,13 @@ ApiError planning_error(const admin::AdminError& cause) {
 }
 
 void describe_rebalance(const admin::RebalancePlan& plan, Change& change) {
-  for (const admin::PlannedMove& move : plan.moves)
+  json::array moves;
+  for (const admin::PlannedMove& move : plan.moves) {
     change.add("replicas of " + move.partition.text(), id_list(move.current), id_list(move.target));
+    moves.push_back(json::value_from(admin::ProposalRow{move.partition, move.current, move.target}));
+  }
+  change.apply["moves"] = std::move(moves);
+  change.apply["unfinished_run"] = json::value_from(plan.unfinished_run);
   if (plan.resumes) change.warnings.emplace_back("An earlier run has not finished. This run takes over from it.");
   if (!plan.skipped.empty()) change.warnings.push_back(skipped_text(plan.skipped) + ".");
   for (const admin::BrokerChange& broker : plan.brokers) {
@@ -82,9 +98,20 @@ void describe_rebalance(const admin::RebalancePlan& plan, Change& change) {
   }
 }
 
+admin::ReplicaMap move_targets(const std::vector<admin::PlannedMove>& moves) {
+  admin::ReplicaMap targets;
+  for (const admin::PlannedMove& move : moves) targets[move.partition] = move.target;
+  return targets;
+}
+
 // Responds as soon as the run has started. Its end gets an audit entry of its own.
 Response preview_or_start(Call& call, RebalanceRequest request) {
   Rebalancer& rebalancer = call.cluster->rebalancer();
+  const auto& approved = request.options.approved;
+  const std::optional<RebalanceRun>& latest = rebalancer.latest();
+  if (approved && latest && latest->state == RebalanceRun::State::kRunning && latest->throttle == request.throttle &&
+      latest->targets == move_targets(approved->moves))
+    co_return call.change_result();  // a repeated request
   KZ_CO_RETURN_IF_ERROR(rebalancer.check_idle());
   // Planning needs Describe and DescribeConfigs on the cluster. This request tells which of them is missing.
   admin::ListReassignmentsOptions all_partitions;
@@ -106,6 +133,7 @@ Response preview_or_start(Call& call, RebalanceRequest request) {
   AuditEntry entry = call.audit_entry();
   entry.changes = {};
   RebalanceRun run{.summary = call.change.summary, .user = call.user, .throttle = request.throttle};
+  run.targets = move_targets(approved ? approved->moves : plan.moves);
   rebalancer.start(std::move(run), std::move(plan),
                    [audit_log = &call.services.audit_log, cluster = call.cluster, entry](std::string_view result) {
                      audit_log->record(entry, result);
@@ -197,11 +225,19 @@ Response start_decommission(Call& call) {
 }
 
 Response cancel_rebalance(Call& call) {
+  const auto started_ms = call.body.maybe_integer("started_ms", 0);
   KZ_CO_RETURN_IF_ERROR(call.check_input());
   Rebalancer& rebalancer = call.cluster->rebalancer();
-  if (!rebalancer.active()) co_return api_failure(ApiErrc::kConflict, "This console is not running a rebalance");
-  const RebalanceRun& run = *rebalancer.latest();
+  const std::optional<RebalanceRun>& latest = rebalancer.latest();
+  const bool repeated = latest && latest->started_ms == started_ms && latest->state == RebalanceRun::State::kCanceled;
+  if (!rebalancer.active() && !repeated)
+    co_return api_failure(ApiErrc::kConflict, "This console is not running a rebalance");
+  const RebalanceRun& run = *latest;
+  if (started_ms.value_or(run.started_ms) != run.started_ms)
+    co_return api_failure(ApiErrc::kConflict, "That run has ended, and another has started: " + run.summary,
+                          "nothing was canceled");
   call.change.summary = "Cancel: " + run.summary;
+  call.change.apply["started_ms"] = run.started_ms;
   call.change.add(run.summary, std::string(run.state_name()), "canceled");
   call.change.warnings.emplace_back(
       "The moves in flight are reverted, and the earlier throttles are restored. Completed moves stay.");

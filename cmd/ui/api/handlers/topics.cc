@@ -300,7 +300,10 @@ Response add_partitions(Call& call) {
   call.change.summary = "Add partitions to topic " + call.topic;
   KZ_CO_TRY(auto topics, co_await describe_route_topic(call));
   KZ_CO_TRY(auto plan, co_await admin::plan_add_partitions(call.client(), std::move(options)));
-  call.change.add("partitions", std::to_string(topics[call.topic].partitions.size()), std::to_string(total));
+  const std::string before = std::to_string(topics[call.topic].partitions.size()), after = std::to_string(total);
+  KZ_CO_RETURN_IF_ERROR(call.based_on("the number of partitions", before, after));
+  if (before == after && !call.basis.empty()) co_return call.change_result();  // a repeated request
+  call.change.add("partitions", before, after);
   call.change.warnings.emplace_back("Partitions cannot be removed again, and keys will map to other partitions.");
   call.change.add_command(call.cluster->command("topics")
                               .word("--alter")

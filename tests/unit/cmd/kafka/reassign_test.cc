@@ -71,8 +71,11 @@ TEST_CASE("throttles cover the source and destination replicas") {
 TEST_CASE("replication factor changes are detected") {
   const std::map<TopicPartition, admin::Reassignment> running{{{"foo", 0}, {{1, 2, 3}, {3}, {1}}}};
   const ReplicaMap current{{{"foo", 0}, {1, 2, 3}}, {{"bar", 1}, {1, 2}}};
-  CHECK(factor_changes(running, {{{"foo", 0}, {4, 5}}, {{"bar", 1}, {2, 3}}, {{"new", 0}, {1}}}, current).empty());
-  CHECK(factor_changes(running, {{{"foo", 0}, {4}}, {{"bar", 1}, {1, 2, 3}}}, current) ==
+  const auto changes = [&](const ReplicaMap& proposed) {
+    return admin::ReassignmentPlan{.proposed = proposed, .current = current, .in_progress = running}.factor_changes();
+  };
+  CHECK(changes({{{"foo", 0}, {4, 5}}, {{"bar", 1}, {2, 3}}, {{"new", 0}, {1}}}).empty());
+  CHECK(changes({{{"foo", 0}, {4}}, {{"bar", 1}, {1, 2, 3}}}) ==
         "\nbar-1: The replication factor is changed from 2 to 3\nfoo-0: The replication factor is changed from 2 to 1");
 }
 

@@ -2,6 +2,7 @@
 import type { Schema } from "../api/types";
 import { t } from "../i18n";
 import { formatBytes, formatCount } from "../lib/format";
+import { pageHref } from "../lib/router";
 import { Badge, Notice } from "./display";
 import { Panel } from "./panel";
 import { Table } from "./table";
@@ -34,6 +35,15 @@ export const PlanPreview = ({ plan }: { plan: Plan }) => (
           })
         : t("There is nothing to move.")}
     </Notice>
+    {plan.leaders_to_elect > 0 && (
+      <Notice tone="warn">
+        {t(
+          "The preferred replica does not lead {count} {count|partition|partitions}, and this plan does not change that.",
+          { count: formatCount(plan.leaders_to_elect) },
+        )}{" "}
+        <a href={pageHref(["replicas"])}>{t("Elect preferred leaders")}</a>
+      </Notice>
+    )}
     <Panel>
       <Table
         label={t("Brokers before and after")}

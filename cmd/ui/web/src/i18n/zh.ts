@@ -55,6 +55,8 @@ export const zh = {
     "Broker ID 用英文逗号分隔，第一个为首选 Leader。",
   "Broker {id}": "Broker {id}",
   "Broker {id} became the leader of {count} {count|partition|partitions}": "Broker {id} 成为 {count} 个分区的 Leader",
+  "Broker {id} has {count} {count|replica|replicas} again. Decommission it again before you remove it.":
+    "Broker {id} 上又有了 {count} 个副本。移除它之前，请再次将其下线。",
   "Broker {id} has no replicas. Stop it now, or new topics may place replicas on it again.":
     "Broker {id} 上已没有副本。请立即停止它，否则新主题可能再次把副本放到它上面。",
   "Broker {id} is down": "Broker {id} 已离线",
@@ -467,6 +469,8 @@ export const zh = {
     "Schema Registry 中的 Subject。控制台不会修改它们。",
   "The topic has {count} {count|partition|partitions} now. The number cannot be reduced.":
     "当前有 {count} 个分区。分区数只能增加，不能减少。",
+  "The preferred replica does not lead {count} {count|partition|partitions}, and this plan does not change that.":
+    "有 {count} 个分区的 Leader 不是首选副本，此计划不会改变这一点。",
   "There is nothing to move.": "没有需要迁移的副本。",
   "These brokers are down, so their throttle could not be reset: {ids}. After they return, rebalance again to restore their earlier setting.":
     "以下 Broker 已离线，仍保留限流设置：{ids}。待其上线后再次均衡副本即可恢复。",

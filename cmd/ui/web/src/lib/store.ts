@@ -30,13 +30,13 @@ export class Store<T> {
   }
 }
 
-/** A choice that the browser remembers, if it allows storage. */
-export function preference<T extends string>(name: string, choices: readonly T[], fallback: T): Store<T> {
+/** A choice that the browser remembers, if it allows storage. Without `choices`, any text is valid. */
+export function preference<T extends string>(name: string, choices: readonly T[] | null, fallback: T): Store<T> {
   const key = `kz.${name}`;
   const store = new Store(fallback);
   try {
-    const saved = localStorage.getItem(key);
-    store.set(choices.find((choice) => choice === saved) ?? fallback);
+    const saved = localStorage.getItem(key) as T | null;
+    if (saved !== null && (!choices || choices.includes(saved))) store.set(saved);
     store.subscribe(() => localStorage.setItem(key, store.value));
   } catch {
     // The choice then lasts until the page is reloaded.

@@ -112,6 +112,50 @@ TEST_CASE("a large partition does not move for a small gain") {
   CHECK(plan_of(snapshot).bytes_to_copy() == kGB);
 }
 
+TEST_CASE("an approved plan keeps its moves, or fails if it no longer fits the cluster") {
+  ClusterSnapshot snapshot = with_brokers("---");
+  add(snapshot, {0}, kGB);
+  add(snapshot, {1}, kGB);
+  RebalanceOptions options{.decommission = {0}};
+  const RebalancePlan first = plan_of(snapshot, options);
+  REQUIRE(first.moves.size() == 1);
+  REQUIRE(first.moves[0].target == Replicas{2});
+  options.approved = {.moves = first.moves};
+  const auto fails_with = [&](std::string_view text) {
+    const auto plan = compute_rebalance_plan(snapshot, options);
+    return !plan && plan.error().code == AdminErrc::kIllegalState && plan.error().message.contains(text);
+  };
+
+  SUBCASE("although a new plan would differ") {
+    add(snapshot, {2}, 9 * kGB);
+    CHECK(plan_of(snapshot, options).moves.at(0).target == Replicas{2});
+  }
+  SUBCASE("a completed move is done") {
+    finish_moving(snapshot.partitions[0], {2});
+    CHECK(plan_of(snapshot, options).moves.empty());
+  }
+  SUBCASE("other replicas") {
+    finish_moving(snapshot.partitions[0], {1});
+    CHECK(fails_with("t-0 were 0 when the plan was made, and are now 1"));
+  }
+  SUBCASE("a target that is down") {
+    snapshot.brokers.erase(2);
+    CHECK(fails_with("needs broker 2, which is down"));
+  }
+  SUBCASE("a new replica on the broker") {
+    add(snapshot, {0});
+    CHECK(fails_with("t-2 must move too"));
+  }
+  SUBCASE("another move") {
+    start_moving(snapshot.partitions[1], {2});
+    CHECK(fails_with("t-1 has begun to move"));
+  }
+  SUBCASE("a deleted topic") {
+    snapshot.partitions.clear();
+    CHECK(fails_with("t-0 is no longer among its topics"));
+  }
+}
+
 TEST_CASE("preferred leaders are balanced without copying, also between brokers that share no partition") {
   ClusterSnapshot snapshot = with_brokers("---");
   add(snapshot, {0, 1}, kGB);

@@ -10,7 +10,7 @@ import { Checkbox, DIGITS, optionalNumber, splitList, TextField, useForm, type B
 import { FailureNotice, Panel } from "../../components/panel";
 import { t } from "../../i18n";
 import { formatByteRate, formatBytes, formatCount, formatTime } from "../../lib/format";
-import { Store } from "../../lib/store";
+import { preference } from "../../lib/store";
 
 type Run = Schema<"RebalanceRun">;
 
@@ -86,20 +86,36 @@ export function useRebalance(): { run?: Run; active: boolean } {
   return { run, active: run?.ended_ms === null };
 }
 
-/** The start times of the ended runs whose panels the user has closed. */
-const dismissed = new Store<number[]>([]);
+/** The start times of the ended runs whose panels the user has closed, newest first and separated by commas. */
+const dismissed = preference<string>("dismissed-runs", null, "");
+const DISMISSED_MAX = 20;
+
+/** Says what a decommissioned broker needs now, which is nothing once it has stopped. */
+function DecommissionAdvice({ id }: { id: number }) {
+  const broker = useQuery("/brokers", {}, { refreshMs: 2000 }).data?.find((row) => row.broker === id);
+  if (broker?.replicas) {
+    return (
+      <Notice tone="warn">
+        {t("Broker {id} has {count} {count|replica|replicas} again. Decommission it again before you remove it.", {
+          id,
+          count: broker.replicas,
+        })}
+      </Notice>
+    );
+  }
+  if (!broker || broker.state === "down") return null;
+  return (
+    <Notice tone="good">
+      {t("Broker {id} has no replicas. Stop it now, or new topics may place replicas on it again.", { id })}
+    </Notice>
+  );
+}
 
 function Outcome({ run: { state, error, decommission, partitions_reverted, unrestored_brokers } }: { run: Run }) {
   return (
     <>
       {error && <FailureNotice failure={error} />}
-      {state === "completed" && decommission.length > 0 && (
-        <Notice tone="good">
-          {t("Broker {id} has no replicas. Stop it now, or new topics may place replicas on it again.", {
-            id: decommission.join(", "),
-          })}
-        </Notice>
-      )}
+      {state === "completed" && decommission.map((id) => <DecommissionAdvice id={id} />)}
       {state === "canceled" && (
         <Notice tone="neutral">
           {t("{count} {count|move was|moves were} reverted. Completed moves stay.", { count: partitions_reverted })}
@@ -120,8 +136,8 @@ function Outcome({ run: { state, error, decommission, partitions_reverted, unres
 }
 
 export function RebalancePanel({ run }: { run?: Run }) {
-  const closed = dismissed.use();
-  if (!run || closed.includes(run.started_ms)) return null;
+  const closed = dismissed.use().split(",", DISMISSED_MAX);
+  if (!run || closed.includes(String(run.started_ms))) return null;
   const { state, progress } = run;
   const states: Record<Run["state"], [Tone, string]> = {
     running: ["accent", t("Ongoing")],
@@ -146,7 +162,10 @@ export function RebalancePanel({ run }: { run?: Run }) {
     t("started {time}", { time: formatTime(run.started_ms).slice(0, 19) }),
     run.user,
   ];
-  const cancel = () => confirmChange(t("Cancel rebalance"), change("/cancel-rebalance", {}, {}), { destructive: true });
+  const cancel = () =>
+    confirmChange(t("Cancel rebalance"), change("/cancel-rebalance", {}, { started_ms: run.started_ms }), {
+      destructive: true,
+    });
   return (
     <Panel
       title={run.summary}
@@ -163,7 +182,11 @@ export function RebalancePanel({ run }: { run?: Run }) {
             </Button>
           )}
           {ended && (
-            <IconButton icon="close" label={t("Dismiss")} onClick={() => dismissed.set([...closed, run.started_ms])} />
+            <IconButton
+              icon="close"
+              label={t("Dismiss")}
+              onClick={() => dismissed.set([run.started_ms, ...closed].join())}
+            />
           )}
         </>
       }

@@ -77,8 +77,14 @@ export function DeleteRecords({ partition: { topic, partition, end_offset } }: {
   );
 }
 
-export function MovePartition({ partition: { topic, partition, replicas } }: { partition: Schema<"Partition"> }) {
-  const [form, bind] = useForm({ replicas: replicas.join(", "), throttle: "" });
+export function MovePartition({
+  partition: { topic, partition, replicas, removing },
+}: {
+  partition: Schema<"Partition">;
+}) {
+  // While the partition moves, `replicas` has both its old and its new replicas.
+  const target = replicas.filter((id) => !removing.includes(id));
+  const [form, bind] = useForm({ replicas: target.join(", "), throttle: "" });
   const request = () =>
     change(
       "/reassignments",
