@@ -265,7 +265,10 @@ def test_errors_of_kz_subcommands_are_one_line(dev, tmp_path):
             ["acls", "--add", "--allow-principal", "alice", "--topic", "x"],
             "expected a string in format principalType:principalName but got alice",
         ),
-        (["reassign-partitions", "--execute", "--reassignment-json-file", tmp_path / "plan"], "Unknown broker id 7"),
+        (
+            ["reassign-partitions", "--execute", "--reassignment-json-file", tmp_path / "plan"],
+            "cannot place none-0 on broker 7, which is down or does not exist",
+        ),
         (
             ["reassign-partitions", "--execute", "--reassignment-json-file", tmp_path / "bad"],
             "The input string is not a valid JSON",
