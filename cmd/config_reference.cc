@@ -2,14 +2,12 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <initializer_list>
 #include <string_view>
 
-#include "cmd/kafka/configs/config_meanings.h"
 #include "core/config/config_table.h"
 #include "core/text/text.h"
-#include "core/zk/config/config.h"
+#include "core/zk/config/config_table.h"
 
 namespace kz::cmd {
 namespace {
@@ -58,23 +56,10 @@ std::string kafka_key_row(const config::ConfigKey& key, std::string_view dynamic
                        key.documentation});
 }
 
-std::string zookeeper_key_rows(const zk::ConfigKey& key) {
-  const std::string honored = key.ignored.empty() ? "yes" : std::string(key.ignored);
-  std::string out;
-  if (key.name.starts_with("ssl.") && key.name.ends_with('*')) {
-    const std::string prefix(key.name.substr(0, key.name.size() - 1));
-    for (const ZooTlsKey& tls : zoo_tls_keys()) {
-      out += markdown_row(
-          {markdown_code(prefix + tls.suffix), tls.allowed, tls.default_value, "no", honored, tls.meaning});
-    }
-    return out;
-  }
-  const auto meanings = zoo_key_meanings();
-  const auto found = std::ranges::find_if(meanings, [&](const ZooKeyMeaning& m) { return key.name == m.key; });
-  const bool described = found != meanings.end();
-  const bool membership = key.name == "server.*" || key.name == "group.*" || key.name == "weight.*";
-  return markdown_row({markdown_code(key.name), key.allowed, described ? found->default_value : "",
-                       membership ? "with `reconfig`" : "no", honored, described ? found->meaning : ""});
+std::string zookeeper_key_row(const zk::ConfigKey& key) {
+  return markdown_row({markdown_code(key.name), key.allowed_text(), key.default_text(),
+                       key.has(zk::ConfigKey::kMembership) ? "with `reconfig`" : "no",
+                       key.ignored.empty() ? "yes" : key.ignored, key.description});
 }
 
 }  // namespace
@@ -89,7 +74,7 @@ std::string markdown_config_keys() {
   for (const auto& key : config::topic_config_keys()) out += kafka_key_row(key, "yes");
   out += "\n" +
          markdown_section("ZooKeeper configuration", "Set these keys in zoo.cfg. A trailing `*` matches any suffix.");
-  for (const auto& key : zk::config_keys()) out += zookeeper_key_rows(key);
+  for (const auto& key : zk::config_keys()) out += zookeeper_key_row(key);
   return out;
 }
 

@@ -12,8 +12,7 @@
 #include "core/config/kraft_config.h"
 #include "core/config/variables.h"
 #include "core/text/text.h"
-#include "core/tls/settings.h"
-#include "core/zk/config/config.h"
+#include "core/zk/config/config_table.h"
 
 namespace kz::deploy {
 namespace {
@@ -77,18 +76,8 @@ Fallible<void> check_kafka_setting(const std::string& key, const std::string& va
 }
 
 Fallible<void> check_zookeeper_setting(const std::string& key, const std::string& value) {
-  const std::vector<zk::ConfigKey> table = zk::config_keys();
-  const bool known =
-      key.starts_with("ssl.") && key != "ssl.sslProvider"
-          ? tls::is_zookeeper_tls_key(key.substr(key.starts_with("ssl.quorum.") ? 11 : 4))
-          : std::ranges::any_of(table, [&](const zk::ConfigKey& row) { return matches_key_pattern(row.name, key); });
-  if (!known) {
-    std::vector<std::string> names;
-    for (const zk::ConfigKey& row : table) {
-      if (!row.name.ends_with('*')) names.emplace_back(row.name);
-    }
-    return failure(fmt::format("unknown ZooKeeper key '{}'{}", key, spelling_hint(key, names)));
-  }
+  if (zk::find_config_key(key) == nullptr)
+    return failure(fmt::format("unknown ZooKeeper key '{}'{}", key, spelling_hint(key, zk::config_key_names())));
   if (config::first_variable(value)) return failure(key + ": ZooKeeper does not resolve ${...} variables");
   // Only this line is checked here. check_spec() checks the whole file.
   zk::ConfigSource source;

@@ -72,27 +72,6 @@ Fallible<Settings> read_settings(const std::string& prefix, const Lookup& lookup
   return out;
 }
 
-bool is_zookeeper_tls_key(std::string_view name) {
-  for (const std::string_view store : {"keyStore.", "trustStore."}) {
-    if (!name.starts_with(store)) continue;
-    name.remove_prefix(store.size());
-    return name == "location" || name == "password" || name == "passwordPath" || name == "type";
-  }
-  constexpr std::string_view kKeys[] = {"protocol",
-                                        "enabledProtocols",
-                                        "ciphersuites",
-                                        "clientAuth",
-                                        "authProvider",
-                                        "hostnameVerification",
-                                        "clientHostnameVerification",
-                                        "allowReverseDnsLookup",
-                                        "handshakeDetectionTimeoutMillis",
-                                        "crl",
-                                        "ocsp",
-                                        "context.supplier.class"};
-  return std::ranges::find(kKeys, name) != std::end(kKeys);
-}
-
 JvmDefaults read_jvm_defaults(const std::map<std::string, std::string>& system_properties) {
   const auto text = [&](const char* name) {
     const auto it = system_properties.find(name);

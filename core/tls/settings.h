@@ -66,8 +66,6 @@ using Lookup = std::function<std::optional<std::string>(const std::string& key)>
 // Reads ZooKeeper's settings under `prefix` ("ssl." or "ssl.quorum."). The error names the key, its value and the
 // allowed values.
 Fallible<Settings> read_settings(const std::string& prefix, const Lookup& lookup);
-// Whether read_settings or its callers use this key; `name` is without the prefix.
-bool is_zookeeper_tls_key(std::string_view name);
 // Like read_settings, but for Kafka's keys. `prefix` ("" or "listener.name.x.") is used only in error messages, and
 // `lookup` is called without it.
 Fallible<Settings> read_kafka_settings(const std::string& prefix, const Lookup& lookup);

@@ -15,6 +15,7 @@
 #include "core/text/edit_distance.h"
 #include "core/text/join.h"
 #include "core/text/text.h"
+#include "core/zk/config/config_table.h"
 
 namespace kz::cmd::container {
 namespace {
@@ -169,7 +170,7 @@ std::string nearest_variable(const Mapper& mapper, const std::string& name) {
     candidates.insert(candidates.end(),
                       {"PROCESS_ROLES", "SUPER_USERS", "ALLOW_EVERYONE_IF_NO_ACL_FOUND", "ADVERTISED_HOST_NAME"});
   } else if (prefix.starts_with("ZOO")) {
-    for (const std::string& key : zookeeper_keys()) candidates.push_back(variable_spelling(key));
+    for (const std::string& key : zk::config_key_names()) candidates.push_back(variable_spelling(key));
   }
   const std::string near = nearest(name.substr(prefix.size()), candidates);
   return near.empty() ? "" : prefix + near;

@@ -7,7 +7,7 @@
 #include "core/text/host_port.h"
 #include "core/text/properties.h"
 #include "core/text/text.h"
-#include "core/zk/config/config.h"
+#include "core/zk/config/config_table.h"
 #include "core/zk/config/jaas.h"
 #include "core/zk/monitoring/open_words.h"
 
@@ -35,9 +35,8 @@ std::string without_separators(std::string_view name) {
 }
 
 bool is_boolean_key(const std::string& key) {
-  static const std::vector<zk::ConfigKey> kKeys = zk::config_keys();
-  const auto it = std::ranges::find(kKeys, key, &zk::ConfigKey::name);
-  return it != kKeys.end() && it->allowed == "true or false";
+  const zk::ConfigKey* known = zk::find_config_key(key);
+  return known != nullptr && known->syntax.kind == zk::ValueKind::kBool;
 }
 
 // Bitnami writes yes and no where ZooKeeper expects true and false.
@@ -52,7 +51,7 @@ void take_key(Mapper& mapper, Settings& config, const std::string& name, const s
 void take_prefixed_keys(Mapper& mapper, Settings& config, std::string_view prefix) {
   static const std::map<std::string, std::string> kKeys = [] {
     std::map<std::string, std::string> keys;
-    for (const std::string& key : zookeeper_keys()) keys.emplace(without_separators(key), key);
+    for (const std::string& key : zk::config_key_names()) keys.emplace(without_separators(key), key);
     return keys;
   }();
   constexpr std::string_view kProvider = "authprovider";
@@ -330,25 +329,6 @@ void reject_ignored_zookeeper_files(Mapper& mapper, const std::string& loaded) {
 }
 
 }  // namespace
-
-std::vector<std::string> zookeeper_keys() {
-  std::vector<std::string> keys;
-  for (const zk::ConfigKey& key : zk::config_keys()) {
-    if (!key.name.ends_with('*')) keys.emplace_back(key.name);
-  }
-  for (const std::string prefix : {"ssl.", "ssl.quorum."}) {
-    for (const char* name :
-         {"protocol", "enabledProtocols", "ciphersuites", "clientAuth", "authProvider", "crl", "ocsp",
-          "hostnameVerification", "handshakeDetectionTimeoutMillis", "context.supplier.class"}) {
-      keys.push_back(prefix + name);
-    }
-    for (const char* name : {"location", "password", "passwordPath", "type"}) {
-      keys.push_back(prefix + "keyStore." + name);
-      keys.push_back(prefix + "trustStore." + name);
-    }
-  }
-  return keys;
-}
 
 ServerPlan map_zookeeper(Mapper& mapper, bool beside_console) {
   ServerPlan server;

@@ -11,7 +11,4 @@ namespace kz::cmd::container {
 // With `beside_console`, the admin server is off by default, because it has the console's port.
 ServerPlan map_zookeeper(Mapper& mapper, bool beside_console);
 
-// The keys that a variable can set. Its name is a prefix and the key, in which case and separators do not matter.
-std::vector<std::string> zookeeper_keys();
-
 }  // namespace kz::cmd::container

@@ -11,7 +11,7 @@
 #include "core/sasl/builtin_classes.h"
 #include "core/text/join.h"
 #include "core/text/text.h"
-#include "core/zk/config/config.h"
+#include "core/zk/config/config_table.h"
 
 namespace kz::cmd {
 namespace {
@@ -118,61 +118,26 @@ void explain_quota(const std::string& name, std::vector<ExplainedKey>& out) {
   }
 }
 
-bool matches_zoo_key(std::string_view pattern, std::string_view name) {
-  if (!pattern.ends_with('*')) return pattern == name;
-  pattern.remove_suffix(1);
-  if (!name.starts_with(pattern)) return false;
-  if (pattern != "server." && pattern != "group." && pattern != "weight.") return true;
-  // Accept only a number or a one-letter placeholder such as "server.N". For example, group.id is a Kafka key.
-  const std::string_view rest = name.substr(pattern.size());
-  return rest.size() == 1 || rest.find_first_not_of("0123456789") == std::string_view::npos;
-}
-
-// Whether Apache ZooKeeper reads this system property without the "zookeeper." prefix.
-bool is_plain_property(std::string_view name) {
-  return name == "jute.maxbuffer" || name == "readonlymode.enabled" || name == "java.security.auth.login.config" ||
-         name.starts_with("znode.container.");
-}
-
-// Whether this is a security key that Apache does not read as a system property.
-// Source: QuorumPeerConfig.java @ 3.9.5.
-bool is_file_only_security_key(std::string_view name) {
-  return name == "reconfigEnabled" || name == "portUnification" || name == "quorumListenOnAllIPs" ||
-         name.starts_with("sslQuorum") || name.starts_with("secureClientPort") || name.starts_with("quorum.auth.");
-}
-
-std::string zoo_key_location(const std::string& name) {
-  if (is_file_only_security_key(name)) return "zoo.cfg";
-  return is_plain_property(name) ? "-D" + name + " in SERVER_JVMFLAGS; kz also reads it from zoo.cfg"
-                                 : "zoo.cfg, or -Dzookeeper." + name + " in SERVER_JVMFLAGS";
+std::string zoo_key_location(const zk::ConfigKey& key, const std::string& name) {
+  if (key.has(zk::ConfigKey::kFileOnly)) return "zoo.cfg";
+  return key.has(zk::ConfigKey::kUnprefixed) ? "-D" + name + " in SERVER_JVMFLAGS; kz also reads it from zoo.cfg"
+                                             : "zoo.cfg, or -Dzookeeper." + name + " in SERVER_JVMFLAGS";
 }
 
 void explain_zoo(std::string name, std::vector<ExplainedKey>& out) {
   // Accept the system property form of a key.
   if (name.starts_with("zookeeper.") && config::find_broker_key(name) == nullptr) name.erase(0, 10);
-  constexpr const char* kRestart = "no: restart the server";
-  for (const zk::ConfigKey& key : zk::config_keys()) {
-    if (!matches_zoo_key(key.name, name)) continue;
-    if (key.name.starts_with("ssl.") && key.name.ends_with('*')) {
-      const std::string_view suffix = std::string_view(name).substr(key.name.size() - 1);
-      for (const ZooTlsKey& tls : zoo_tls_keys()) {
-        if (suffix != tls.suffix) continue;
-        const char* scope = key.name == "ssl.*" ? "Client TLS: " : "Quorum TLS: ";
-        out.push_back({name, "zookeeper", scope + std::string(tls.meaning), tls.allowed, tls.default_value,
-                       zoo_key_location(name), kRestart, ""});
-      }
-      return;
-    }
-    const auto meanings = zoo_key_meanings();
-    const auto meaning =
-        std::find_if(meanings.begin(), meanings.end(), [&](const auto& m) { return key.name == m.key; });
-    const bool found = meaning != meanings.end();
-    out.push_back({name, "zookeeper", found ? meaning->meaning : "", std::string(key.allowed),
-                   found && *meaning->default_value != '\0' ? meaning->default_value : "none", zoo_key_location(name),
-                   name.starts_with("server.") ? "yes, with reconfigEnabled: `kz zk-cli reconfig`" : kRestart,
-                   key.ignored.empty() ? "" : "in kz, this key is " + std::string(key.ignored)});
-    return;
-  }
+  const zk::ConfigKey* key = zk::find_config_key(name);
+  if (key == nullptr) return;
+  const bool is_member = key->has(zk::ConfigKey::kMembership);
+  // Accept only a number or a one-letter placeholder such as "server.N". For example, group.id is a Kafka key.
+  const std::string id = name.substr(key->name.size() - 1);
+  if (is_member && id.size() > 1 && id.find_first_not_of("0123456789") != std::string::npos) return;
+  const std::string default_value = key->default_text();
+  out.push_back({name, "zookeeper", std::string(key->description), key->allowed_text(),
+                 default_value.empty() ? "none" : default_value, zoo_key_location(*key, name),
+                 is_member ? "yes, with reconfigEnabled: `kz zk-cli reconfig`" : "no: restart the server",
+                 key->ignored.empty() ? "" : "in kz, this key is " + std::string(key->ignored)});
 }
 
 void print_explained(Output& out, const ExplainedKey& key) {
@@ -244,17 +209,11 @@ std::vector<ExplainedKey> explain_config_key(const std::string& key) {
 }
 
 std::vector<std::string> config_key_names() {
-  std::vector<std::string> names;
+  std::vector<std::string> names = zk::config_key_names();
   for (const auto& k : config::broker_config_keys()) names.emplace_back(k.name);
   for (const auto& k : config::topic_config_keys()) names.emplace_back(k.name);
   for (const auto& k : client_keys()) names.emplace_back(k.key.name);
   for (const auto& k : kQuotaKeys) names.emplace_back(k.name);
-  for (const auto& k : zk::config_keys()) {
-    if (!k.name.ends_with('*')) names.emplace_back(k.name);
-  }
-  for (const ZooTlsKey& k : zoo_tls_keys()) {
-    for (const char* family : {"ssl.", "ssl.quorum."}) names.push_back(family + std::string(k.suffix));
-  }
   std::sort(names.begin(), names.end());
   names.erase(std::unique(names.begin(), names.end()), names.end());
   return names;

@@ -20,10 +20,7 @@ Fallible<std::shared_ptr<const net::TlsContext>> client_tls(const zk::ZooConfig&
         "ssl.trustStore.location is not set: client certificates cannot be verified (set it, or set "
         "ssl.clientAuth=none)");
   }
-  const auto reload = config.values.find("client.certReload");
-  if (reload != config.values.end() && equals_ignore_case(reload->second, "true")) {
-    return net::make_reloading_context(settings, net::TlsSide::kServer);
-  }
+  if (config.client_cert_reload) return net::make_reloading_context(settings, net::TlsSide::kServer);
   return net::TlsContext::make(settings, net::TlsSide::kServer);
 }
 

@@ -14,9 +14,8 @@
 #include "core/text/properties.h"
 #include "core/text/text.h"
 #include "core/text/trailing_comment.h"
-#include "core/tls/settings.h"
 #include "core/zk/config/boolean_properties.h"
-#include "core/zk/config/config_keys.h"
+#include "core/zk/config/config_table.h"
 #include "core/zk/config/dynamic_config.h"
 #include "core/zk/config/jvm_flags.h"
 #include "core/zk/config/mistakes.h"
@@ -32,42 +31,17 @@ struct Assignment {
   std::string where;
 };
 
-const KeyRow* row_of(std::string_view key) {
-  const bool unknown_tls =
-      key.starts_with("ssl.") && !tls::is_zookeeper_tls_key(key.substr(key.starts_with("ssl.quorum.") ? 11 : 4));
-  for (const KeyRow& row : key_table()) {
-    const std::string_view name = row.name;
-    if (name.ends_with('*') ? !unknown_tls && key.starts_with(name.substr(0, name.size() - 1)) : key == name)
-      return &row;
-  }
-  return nullptr;
+// Whether an invalid value stops the start. Otherwise it causes a warning.
+bool needs_valid_value(const ConfigKey& row) {
+  return row.has(ConfigKey::kStrict) || row.syntax.kind == ValueKind::kText || row.syntax.kind == ValueKind::kName;
 }
 
-// Whether an invalid value stops the start. Apache reads most keys as system properties and runs without a value that
-// it cannot parse, so kz only warns about those.
-bool needs_valid_value(const KeyRow& row) {
-  // Apache rejects these too. Source: QuorumPeerConfig.parseProperties @ 3.9.
-  constexpr std::string_view kParsedByApache =
-      " tickTime clientPort secureClientPort observerMasterPort clientPortListenBacklog initLimit syncLimit "
-      "connectToLearnerMasterLimit electionAlg quorumCnxnTimeoutMs peerType maxClientCnxns minSessionTimeout "
-      "maxSessionTimeout localSessionsEnabled localSessionsUpgradingEnabled syncEnabled quorumListenOnAllIPs "
-      "standaloneEnabled reconfigEnabled autopurge.snapRetainCount autopurge.purgeInterval metricsProvider.httpPort ";
-  // Running with the default could drop a protection that the operator asked for.
-  constexpr std::string_view kSecurity =
-      " admin.enableServer sslQuorum portUnification client.portUnification admin.portUnification admin.forceHttps "
-      "admin.needClientAuth admin.snapshot.enabled admin.restore.enabled audit.enable "
-      "DigestAuthenticationProvider.enabled sessionRequireClientSASLAuth enforce.auth.enabled enforce.auth.schemes "
-      "ensembleAuthName quorum.auth.enableSasl quorum.auth.serverRequireSasl quorum.auth.learnerRequireSasl ";
-  const std::string word = fmt::format(" {} ", row.name);
-  return row.kind == ValueKind::kText || kParsedByApache.contains(word) || kSecurity.contains(word);
-}
-
-std::string invalid_value(const Assignment& a, std::string_view why, const KeyRow& row) {
-  return fmt::format("{}{}={}: {} (allowed: {})", a.where, a.key, a.value, why, allowed_text(row));
+std::string invalid_value(const Assignment& a, std::string_view why, const ConfigKey& row) {
+  return fmt::format("{}{}={}: {} (allowed: {})", a.where, a.key, a.value, why, row.allowed_text());
 }
 
 template <class T>
-void store(ZooConfig& config, const KeyRow& row, const T& value) {
+void store(ZooConfig& config, const ConfigKey& row, const T& value) {
   std::visit(
       [&](auto target) {
         using Target = decltype(target);
@@ -92,12 +66,12 @@ void store(ZooConfig& config, const KeyRow& row, const T& value) {
 }
 
 // Parses and stores the value.
-Fallible<void> apply(ZooConfig& config, const KeyRow& row, const Assignment& a) {
+Fallible<void> apply(ZooConfig& config, const ConfigKey& row, const Assignment& a) {
   const std::string_view value = a.value;
-  switch (row.kind) {
+  switch (row.syntax.kind) {
     case ValueKind::kBool:
     case ValueKind::kLowerCaseBool: {
-      const std::string text = row.kind == ValueKind::kBool ? lower(value) : a.value;
+      const std::string text = row.syntax.kind == ValueKind::kBool ? lower(value) : a.value;
       if (text != "true" && lower(text) != "false") {
         if (needs_valid_value(row)) return failure(invalid_value(a, "not a boolean", row));
         // Like Java's Boolean.parseBoolean. The default may be true: db.autocreate=no must not create a database.
@@ -112,9 +86,8 @@ Fallible<void> apply(ZooConfig& config, const KeyRow& row, const Assignment& a) 
         return failure(invalid_value(a, "not yes or no", row));
       // Apache recognizes only lowercase yes and no: it still syncs with forceSync=false and checks ACLs with
       // skipACL=true. Keep the default too, so that a migration does not silently turn off these protections.
-      static const ZooConfig kDefaults;
       const bool known = value == "yes" || value == "no";
-      const bool on = known ? value == "yes" : kDefaults.*std::get<bool ZooConfig::*>(row.target);
+      const bool on = (known ? a.value : row.default_text()) == "yes";
       if (!known) {
         config.notices.push_back(
             fmt::format("{}{}={}: only yes and no are recognized; using {}", a.where, a.key, value, on ? "yes" : "no"));
@@ -126,12 +99,12 @@ Fallible<void> apply(ZooConfig& config, const KeyRow& row, const Assignment& a) 
       const auto number = parse_decimal_or_hex<int64_t>(value);  // as in -Djute.maxbuffer=0x400000
       if (!number) return failure(invalid_value(a, "not a number", row));
       // Apache accepts any int for a size, such as jute.maxbuffer.
-      if (row.max > UINT16_MAX && *number > row.max && *number <= INT32_MAX) {
-        config.notices.push_back(fmt::format("{}; using {}", invalid_value(a, "out of range", row), row.max));
-        store(config, row, row.max);
+      if (row.syntax.max > UINT16_MAX && *number > row.syntax.max && *number <= INT32_MAX) {
+        config.notices.push_back(fmt::format("{}; using {}", invalid_value(a, "out of range", row), row.syntax.max));
+        store(config, row, row.syntax.max);
         return {};
       }
-      if (*number < row.min || *number > row.max) return failure(invalid_value(a, "out of range", row));
+      if (*number < row.syntax.min || *number > row.syntax.max) return failure(invalid_value(a, "out of range", row));
       store(config, row, *number);
       return {};
     }
@@ -143,40 +116,31 @@ Fallible<void> apply(ZooConfig& config, const KeyRow& row, const Assignment& a) 
     }
     case ValueKind::kChoice: {
       const std::string text = lower(value);
-      const std::string choices = "|" + std::string(row.choices) + "|";
+      const std::string choices = "|" + std::string(row.syntax.allowed) + "|";
       if (text.find('|') != std::string::npos || choices.find("|" + text + "|") == std::string::npos) {
         return failure(invalid_value(a, "not one of the choices", row));
       }
       store(config, row, text);
       return {};
     }
-    case ValueKind::kList: {
-      std::vector<std::string> items;
-      for (std::string_view left = value;;) {
-        const size_t comma = left.find(',');
-        const std::string_view item = trim(left.substr(0, comma));
-        if (!item.empty()) items.emplace_back(item);
-        if (comma == std::string_view::npos) break;
-        left.remove_prefix(comma + 1);
-      }
-      store(config, row, items);
+    case ValueKind::kList:
+      store(config, row, comma_list(value));
       return {};
-    }
     case ValueKind::kText:
+    case ValueKind::kName:
       store(config, row, a.value);
       return {};
   }
   return {};
 }
 
-void note(ZooConfig& config, const KeyRow& row, const Assignment& a, bool quorum) {
+void note(ZooConfig& config, const ConfigKey& row, const Assignment& a, bool quorum) {
   // The sample configuration sets these for standalone servers too, so they get no notice.
   if (!quorum && (a.key == "initLimit" || a.key == "syncLimit")) return;
-  const char* why = row.use == KeyUse::kEnsemble && !quorum
-                        ? "ignored: applies only to an ensemble, and this server is standalone"
-                    : row.use == KeyUse::kJava ? row.why
-                                               : nullptr;
-  if (why) config.notices.push_back(fmt::format("{}{}: {}", a.where, a.key, why));
+  const std::string_view why = row.has(ConfigKey::kEnsemble) && !quorum
+                                   ? "ignored: applies only to an ensemble, and this server is standalone"
+                                   : row.ignored;
+  if (!why.empty()) config.notices.push_back(fmt::format("{}{}: {}", a.where, a.key, why));
   if (const std::string warning = misread_boolean(a.key, a.value); !warning.empty())
     config.notices.push_back(a.where + warning);
 }
@@ -197,16 +161,13 @@ std::string canonical(std::string_view key) {
 
 // Whether the assignment allows more than the key's default does, or changes a client's identity.
 bool grants_access(const std::string& key, const std::string& value) {
-  if (key.contains("superUser") || key.ends_with(".superDigest") || key.ends_with(".superPassword") ||
-      key == "letAnySaslUserDoX" || key == "security.auth_to_local" || key == "4lw.commands.whitelist") {
-    return true;
-  }
-  if (key == "allowSaslFailedClients" || key == "reconfigEnabled" || key == "quorumListenOnAllIPs" ||
-      key.starts_with("kerberos.remove") || key.ends_with("ortUnification")) {
-    return value == "true";
-  }
-  return (key == "skipACL" && value == "yes") || (key.ends_with(".clientAuth") && value != "need") ||
-         (key.ends_with("ostnameVerification") && value != "true");
+  const ConfigKey* row = find_config_key(key);
+  if (row == nullptr) return false;
+  if (!row->has(ConfigKey::kGrantsAccess))
+    return (key.ends_with(".clientAuth") && value != "need") ||
+           (key.ends_with("ostnameVerification") && value != "true");
+  if (row->syntax.kind == ValueKind::kText || row->syntax.kind == ValueKind::kList) return true;
+  return value == (row->syntax.kind == ValueKind::kYesNo ? "yes" : "true");
 }
 
 // Apache requires the "zookeeper." prefix in a -D flag, and no prefix in zoo.cfg. kz also accepts the other spellings,
@@ -220,8 +181,8 @@ void drop_misspelled_grants(std::vector<Assignment>& flags, std::vector<Assignme
   std::erase_if(flags, [&](const Assignment& a) {
     const std::string key = canonical(a.key);
     if (!grants_access(key, lower(a.value))) return false;
-    const bool file_only = key == "reconfigEnabled" || key == "portUnification" || key == "quorumListenOnAllIPs";
-    return file_only ? ignore(a, key + " in zoo.cfg") : key == a.key && ignore(a, "-Dzookeeper." + key);
+    if (find_config_key(key)->has(ConfigKey::kFileOnly)) return ignore(a, key + " in zoo.cfg");
+    return key == a.key && ignore(a, "-Dzookeeper." + key);
   });
   std::set<std::string> effective;
   for (const Assignment& a : flags) effective.insert(a.key);
@@ -244,7 +205,8 @@ std::expected<std::vector<Assignment>, ConfigError> file_assignments(const std::
 }
 
 bool quorum_key(std::string_view key) {
-  return key.starts_with("server.") || key.starts_with("group.") || key.starts_with("weight.");
+  const ConfigKey* row = find_config_key(key);
+  return row != nullptr && row->has(ConfigKey::kMembership);
 }
 
 // Stores one assignment.
@@ -252,8 +214,8 @@ Fallible<void> store_assignment(ZooConfig& config, const Assignment& a) {
   const std::string key = canonical(a.key);
   const auto member = add_quorum_property(config.quorum, key, a.value);
   if (!member) return failure(fmt::format("{}{}={}", a.where, a.key, a.value), member.error());
-  const KeyRow* row = row_of(key);
-  const bool validated = !*member && row && row->use != KeyUse::kJava;
+  const ConfigKey* row = find_config_key(key);
+  const bool validated = !*member && row && row->ignored.empty();
   const auto applied = validated ? apply(config, *row, a) : Fallible<void>();
   if (applied) {
     config.values[key] = a.value;
@@ -268,12 +230,10 @@ Fallible<void> store_assignment(ZooConfig& config, const Assignment& a) {
 // Stores one assignment. A trailing comment is stripped and reported in `problems` if the key needs a valid value.
 // Otherwise, and in a free-text value, it is kept as in Apache and causes at most a notice.
 void store_checking_comment(ZooConfig& config, Assignment a, std::vector<std::string>& problems) {
-  const KeyRow* row = row_of(canonical(a.key));
+  const ConfigKey* row = find_config_key(canonical(a.key));
   const auto comment = find_trailing_comment(a.value);
-  if (comment && row && row->use != KeyUse::kJava) {
-    const std::string_view allowed = row->choices;
-    const bool free_text =
-        row->kind == ValueKind::kText && !quorum_key(a.key) && allowed != kAllowedHost && allowed != kAllowedClassName;
+  if (comment && row && row->ignored.empty()) {
+    const bool free_text = row->syntax.kind == ValueKind::kText && !quorum_key(a.key);
     if (!free_text && needs_valid_value(*row)) {
       problems.push_back(fmt::format("{}{}={}: {}", a.where, a.key, a.value, kTrailingCommentMessage));
       a.value = std::string(comment->value);
@@ -363,12 +323,12 @@ Fallible<void> check_ensemble(ZooConfig& c) {
 }  // namespace
 
 std::vector<std::string> config_mistakes(const std::string& file, std::string_view text) {
-  std::vector<std::string> out, names;
+  const std::vector<std::string> names = config_key_names();
+  std::vector<std::string> out;
   std::map<std::string, int> lines;
-  for (const KeyRow& row : key_table()) names.emplace_back(row.name);
   for (const Property& p : parse_properties(text).value_or(std::vector<Property>())) {
     std::string advice = property_advice(p.key, p.value);
-    if (advice.empty() && row_of(canonical(p.key)) == nullptr) {
+    if (advice.empty() && find_config_key(canonical(p.key)) == nullptr) {
       const size_t id = p.key.find_first_of("0123456789");
       std::string meant = similar_key(p.key, names);
       if (id != std::string::npos && !similar_key(p.key.substr(0, id), {"server."}).empty())
@@ -415,7 +375,8 @@ std::expected<ZooConfig, ConfigError> parse_zoo_config(const ConfigSource& sourc
   // zoo.cfg overrides the JVM flags, because Apache sets its keys as system properties after JVM startup.
   std::vector<Assignment> all = jvm_assignments(source.jvm_flags);
   // Use only the flags that are in the key table or start with "zookeeper.".
-  std::erase_if(all, [](const Assignment& a) { return !a.key.starts_with("zookeeper.") && row_of(a.key) == nullptr; });
+  std::erase_if(
+      all, [](const Assignment& a) { return !a.key.starts_with("zookeeper.") && find_config_key(a.key) == nullptr; });
   // No flag adds a member. A client's -Dzookeeper.server.principal may be among the flags.
   std::erase_if(all, [](const Assignment& a) { return quorum_key(canonical(a.key)); });
   drop_misspelled_grants(all, *from_file, config.notices);
@@ -461,7 +422,7 @@ std::expected<ZooConfig, ConfigError> parse_zoo_config(const ConfigSource& sourc
   const bool quorum = config.wants_quorum();
   for (const Assignment& a : all) {
     const std::string key = canonical(a.key);
-    if (const KeyRow* row = row_of(key)) {
+    if (const ConfigKey* row = find_config_key(key)) {
       note(config, *row, a, quorum);
     } else if (key != "version" && is_ascii(key)) {  // config_mistakes() reports the others without quoting them
       config.notices.push_back(fmt::format("{}{}: unknown key, ignored", a.where, a.key));

@@ -86,8 +86,7 @@ Fallible<void> resolve_auth(ZooConfig& c) {
   }
   if (c.secure_client_port.value_or(0) != 0 || c.client_port_unification) {
     // With TLS, the x509 provider is enabled implicitly to identify clients by their certificates.
-    const auto named = c.values.find("ssl.authProvider");
-    const std::string scheme = named == c.values.end() ? "x509" : named->second;
+    const std::string& scheme = c.tls_auth_scheme;
     const auto provider = c.values.find("authProvider." + scheme);
     if (scheme != "x509" &&
         (provider == c.values.end() || !provider->second.ends_with(".X509AuthenticationProvider"))) {

@@ -219,17 +219,20 @@ def test_zookeeper(kz, tmp_path, seed):
         }
         (tmp_path / "data").mkdir()
         (tmp_path / "data/myid").write_text("1")
-    rows = re.findall(
-        r'\{"([\w.]+)", k(\w+), k(?:Honored|Ensemble)', (kzlib.REPO / "core/zk/config/config_keys.cc").read_text()
-    )
+    table = (kzlib.REPO / "core/zk/config/config_keys.h").read_text()
+    rows = re.findall(r'^  (?:X|OTHER)\(.*?"([\w.]+)", (?:[\w{}&:]+, )?(?:kAs|as_)(\w+)', table, re.M)
     for key, kind in rng.sample(rows, 30):
         if not re.search(
             "Port$|Address$|Host$|Dir$|^standaloneEnabled|^admin.enableServer|^metricsProvider.className", key
         ):
             values[key] = rng.choice(
-                {"Number": INTEGERS, "Real": DECIMALS, "Bool": ["true", "false"], "YesNo": ["yes", "no"]}.get(
-                    kind, TEXTS
-                )
+                {
+                    "number": INTEGERS,
+                    "Port": INTEGERS,
+                    "Real": DECIMALS,
+                    "Bool": ["true", "false"],
+                    "YesNo": ["yes", "no"],
+                }.get(kind, TEXTS)
             )
     with surviving([kz, "zk-server", "start-foreground"], tmp_path / "zoo.cfg", fixed, values) as runs:
         if runs:

@@ -183,11 +183,6 @@ TEST_CASE("every key has a description") {
     CAPTURE(key.key.name);
     CHECK(!explain_config_key(std::string(key.key.name)).back().meaning.empty());
   }
-  const auto meanings = zoo_key_meanings();
-  for (const zk::ConfigKey& key : zk::config_keys()) {
-    CAPTURE(key.name);
-    CHECK(std::any_of(meanings.begin(), meanings.end(), [&](const auto& m) { return key.name == m.key; }));
-  }
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 // Tests zoo.cfg parsing: keys, types, error messages and quorum configurations.
 #include "core/zk/config/config.h"
+#include "core/zk/config/config_table.h"
 
 #include <doctest/doctest.h>
 
@@ -224,13 +225,30 @@ TEST_CASE("the key table has no duplicates and includes the wildcard keys") {
   for (const ConfigKey& key : config_keys()) {
     CAPTURE(std::string(key.name));
     CHECK(names.insert(key.name).second);
-    CHECK_FALSE(key.allowed.empty());
+    CHECK_FALSE(key.allowed_text().empty());
+    CHECK(key.description.ends_with('.'));
+    CHECK(find_config_key(key.name) == &key);  // no earlier row hides it
   }
   CHECK(names.size() > 150);
   for (const char* name :
-       {"tickTime", "server.*", "ssl.*", "authProvider.*", "testingonly.initialZxid", "oraclePath"}) {
+       {"tickTime", "server.*", "ssl.quorum.crl", "authProvider.*", "testingonly.initialZxid", "oraclePath"}) {
     CHECK(names.contains(name));
   }
+}
+
+TEST_CASE("a key's documented default is the one that the server uses") {
+  const std::pair<const char*, const char*> defaults[] = {{"tickTime", "3000"},
+                                                          {"forceSync", "yes"},
+                                                          {"observer.syncEnabled", "true"},
+                                                          {"snapshotSizeFactor", "0.33"},
+                                                          {"4lw.commands.whitelist", "srvr"},
+                                                          {"clientPort", ""},
+                                                          {"minSessionTimeout", "2 ticks"}};
+  for (const auto& [name, text] : defaults) CHECK(find_config_key(name)->default_text() == text);
+  CHECK(find_config_key("leaderConnectDelayDuringRetryMs")->default_text() ==
+        std::to_string(ZooConfig().leader_connect_delay_ms));
+  CHECK(find_config_key("jute.maxbuffer")->default_text() == std::to_string(ZooConfig().jute.max_buffer));
+  CHECK(find_config_key("snapshot.compression.method")->allowed_text() == "empty, gz or snappy");
 }
 
 TEST_CASE("server lines parse in all forms and invalid ones are rejected") {
