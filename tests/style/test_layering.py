@@ -48,21 +48,50 @@ LAYERS = {
     "cmd": ["core/admin/browse", "core/admin/partitions", "core/broker", "core/record_schema", "storage", "net"],
 }
 
-# The folders of kz deploy that each of them may include. Its command line, in cmd/deploy itself, may include all.
-DEPLOY_FOLDERS = {
-    "model": [],
-    "planning": ["model"],
-    "system": ["model"],
-    "transport": ["model", "system"],
-    "agent": ["model", "planning", "system"],
-    "operations": ["model", "planning"],
-    "backup": ["model", "operations", "planning", "system"],
+# The folders of cmd that each one may include, directly or through those listed. A file belongs to the longest matching
+# row, and each folder that matches a * is one of its own. The files in cmd itself may include all.
+CMD_FOLDERS = {
+    # What the commands share.
+    "process": [],
+    "terminal": [],
+    "certificates": ["process"],
+    "environment": ["process"],
+    "server": ["environment"],
+    "cli": ["environment"],
+    "kafka_client": ["cli"],
+    "schemas": ["kafka_client"],
+    "tool": ["kafka_client", "terminal"],
+    "zk_client": ["tool"],
+    "checks": ["zk_client"],
+    "server_setup": ["checks", "server"],
+    "static": [],
+    # The commands.
+    "kafka": ["kafka/common", "server_setup"],
+    "kafka/*": ["kafka/common"],
+    "kafka/common": ["checks", "schemas"],
+    "zookeeper": ["zookeeper/common"],
+    "zookeeper/*": ["zookeeper/common"],
+    "zookeeper/common": ["server_setup"],
+    "doctor": ["server_setup"],
+    "container": ["server_setup"],
+    "ui": ["checks", "schemas"],
+    "dev": ["certificates", "server", "ui"],
+    "deploy": ["deploy/agent", "deploy/backup", "deploy/transport"],
+    "deploy/model": ["certificates", "checks"],
+    "deploy/planning": ["deploy/model"],
+    "deploy/system": ["deploy/model"],
+    "deploy/transport": ["deploy/system"],
+    "deploy/agent": ["deploy/planning", "deploy/system"],
+    "deploy/operations": ["deploy/planning"],
+    "deploy/backup": ["deploy/operations", "deploy/system"],
 }
+COMMANDS = {"kafka", "zookeeper", "doctor", "container", "ui", "dev", "deploy"}
 
 # Headers that take seconds to compile stay in one place.
 HEAVY_HEADERS = {
     "boost/asio": "net/",
     "boost/beast": "net/http/",
+    "boost/url": "net/http/url.cc",
     "spdlog/": "cmd/process/logging.cc",
     "CLI/": "cmd/cli/",
     "toml++/": ("cmd/cli/", "cmd/deploy/spec_syntax.h"),
@@ -84,8 +113,17 @@ def layer_of(path):
     return max(layers, key=len)
 
 
-def reachable(layer):
-    return {layer}.union(*(reachable(lower) for lower in LAYERS[layer]))
+def reachable(layer, table=LAYERS):
+    return {layer}.union(*(reachable(lower, table) for lower in table[layer]))
+
+
+def cmd_row_of(path):
+    """Returns the row of CMD_FOLDERS and the folder that it stands for. Both are empty for a file in cmd itself."""
+    parts = path.split("/")[1:-1]
+    if "/".join(parts[:2]) in CMD_FOLDERS or not parts:
+        return ("/".join(parts[:2]),) * 2
+    assert parts[0] in CMD_FOLDERS, f"{path} belongs to no row of CMD_FOLDERS"
+    return (parts[0] + "/*", "/".join(parts[:2])) if parts[0] + "/*" in CMD_FOLDERS else (parts[0], parts[0])
 
 
 def folder_of(path):
@@ -128,34 +166,36 @@ def test_no_include_cycle_inside_a_folder(parent):
         pytest.fail("\n".join(edges[a][b] for b, a in zip(cycle, cycle[1:])), pytrace=False)
 
 
-def test_no_command_is_another_commands_library():
-    """Kafka's tools share code through core/admin and cmd/kafka/common, ZooKeeper's through cmd/zookeeper/common."""
+def test_each_folder_of_cmd_includes_only_lower_folders():
+    def allowed(path, header):
+        (row, folder), (_, included) = cmd_row_of(path), cmd_row_of(header)
+        return not row or included == folder or included in reachable(row, CMD_FOLDERS)
 
-    def command_folder(path):
-        return re.match(r"cmd/(kafka|zookeeper)/(?!common/)\w+/", path)
-
-    def forbidden(path, header):
-        if command_folder(header):
-            return folder_of(path) not in ("cmd", folder_of(header))
-        return re.match(r"cmd/kafka/\w+/", path) and header.startswith(("cmd/server/", "cmd/zookeeper/"))
-
-    assert [f"{path} includes {header}" for path, header in INCLUDES if forbidden(path, header)] == []
-
-
-def test_only_kz_dev_embeds_the_console():
-    """The console and kz doctor share code through cmd/checks."""
-    users = {"cmd/ui/": ("cmd/ui/", "cmd/dev/dev_console.", "cmd/table.cc"), "cmd/dev/": ("cmd/dev/", "cmd/table.cc")}
     assert [
         f"{path} includes {header}"
         for path, header in INCLUDES
-        for folder, allowed in users.items()
-        if header.startswith(folder) and not path.startswith(allowed)
-        if not (path.startswith("cmd/dev/") and header.startswith("cmd/ui/api/common/"))  # it implements /api/dev
+        if path.startswith("cmd/") and header.startswith("cmd/") and not allowed(path, header)
     ] == []
+
+
+def test_the_commands_stand_side_by_side():
+    """The only exception is that kz dev embeds the console. No shared folder depends on a command."""
+    tops = {(row.split("/")[0], lower.split("/")[0]) for row in CMD_FOLDERS for lower in reachable(row, CMD_FOLDERS)}
+    assert {(user, used) for user, used in tops if used in COMMANDS and used != user} == {("dev", "ui")}
+    # The rest of kz dev only implements /api/dev.
+    assert {
+        path
+        for path, header in INCLUDES
+        if path.startswith("cmd/dev/") and header.startswith("cmd/ui/") and not header.startswith("cmd/ui/api/common/")
+    } <= {"cmd/dev/dev_console.cc", "cmd/dev/dev_console.h"}
+
+
+def test_cmd_process_has_no_network_client():
     assert [
         f"{path} includes {header}"
         for path, header in INCLUDES
-        if path.startswith(("cmd/ui/", "cmd/checks/")) and header.startswith("cmd/doctor/")
+        if path.startswith("cmd/process/")
+        and header.startswith(("core/client/", "core/admin/", "core/kafka/message/", "core/zk/protocol/", "net/http/"))
     ] == []
 
 
@@ -164,19 +204,6 @@ def test_only_kz_dev_implements_the_hooks_for_faults(hook):
     """No server includes cmd/dev (see above), so no setting or request can inject a fault into one."""
     derived = re.compile(rf"\b(?:class|struct)\b[^;{{(]*\s:\s[^;{{]*\b{hook}\b")
     assert {"/".join(path.split("/")[:2]) for path, text in SOURCES.items() if derived.search(text)} == {"cmd/dev"}
-
-
-def test_each_folder_of_kz_deploy_includes_only_lower_folders():
-    def part(path):
-        return path.split("/")[2]
-
-    assert [
-        f"{path} includes {header}"
-        for path, header in INCLUDES
-        if folder_of(path).startswith("cmd/deploy/")
-        and header.startswith("cmd/deploy/")
-        and part(header) not in (part(path), *DEPLOY_FOLDERS[part(path)])
-    ] == []
 
 
 def test_deployment_planning_does_no_io():
@@ -199,14 +226,6 @@ def test_deployment_planning_does_no_io():
         path
         for path, text in SOURCES.items()
         if path.startswith(pure) and re.search(r"_clock::now|getenv|\bf?printf\(", text)
-    ] == []
-
-
-def test_servers_know_no_command_line_or_terminal():
-    assert [
-        f"{path} includes {header}"
-        for path, header in INCLUDES
-        if path.startswith("cmd/server/") and header.startswith(("cmd/cli/", "cmd/terminal/"))
     ] == []
 
 
