@@ -21,7 +21,6 @@
 #include "core/admin/browse/record_lag.h"
 #include "core/admin/diagnosis.h"
 #include "core/text/duration.h"
-#include "core/text/escape.h"
 
 namespace kz::cmd {
 namespace {
@@ -150,8 +149,8 @@ Done check_lag_permissions(AdminSession& session, const std::vector<admin::Group
       admin::diagnose_permissions({.topics = !session.run(admin::may_describe_topics),
                                    .groups = groups.empty() && !session.run(admin::may_describe_groups)});
   if (!problem) return {};
-  return std::unexpected(
-      ToolError("org.apache.kafka.common.errors.AuthorizationException", problem->message(), problem->remedy()));
+  return std::unexpected(ToolError("org.apache.kafka.common.errors.AuthorizationException", problem->message(),
+                                   problem->render(for_target(hint_target().words)).remedy));
 }
 
 // Fails if some groups have no coordinator.
@@ -159,7 +158,7 @@ Done check_coordinators(const admin::ClusterStatus& cluster) {
   const auto problem = admin::diagnose_coordinators(cluster);
   if (!problem) return {};
   return std::unexpected(ToolError("org.apache.kafka.common.errors.CoordinatorNotAvailableException",
-                                   problem->message(), problem->remedy()));
+                                   problem->message(), problem->render(for_target(hint_target().words)).remedy));
 }
 
 void print_lag_warnings(Tool& tool, const std::vector<admin::GroupRecordLag>& measured, admin::ClusterStatus cluster) {
@@ -202,8 +201,9 @@ std::expected<int, ToolError> show_lag(Tool& tool, LagTrends& trends) {
   if (named.empty()) {
     print_lag_summaries(tool, trends, measured);
   } else if (const std::string* missing = lags->first_missing()) {
-    return std::unexpected(ToolError("org.apache.kafka.common.errors.GroupIdNotFoundException",
-                                     "group '" + *missing + "' does not exist", kListGroupsHint));
+    return std::unexpected(
+        about_missing(Missing::kGroup, ToolError("org.apache.kafka.common.errors.GroupIdNotFoundException",
+                                                 "group '" + *missing + "' does not exist")));
   } else {
     for (const admin::GroupRecordLag& group : measured) print_partition_lags(tool, trends, group);
   }
@@ -215,8 +215,8 @@ std::expected<int, ToolError> show_lag(Tool& tool, LagTrends& trends) {
   if (named.empty() && !measured.empty() && !measured.front().lag.records && !measured.front().topics.empty() &&
       !tool.options.has("watch")) {
     tool.out.flush();
-    hint("the lag is unknown if a partition is offline or its topic was deleted; `kz lag " +
-         shell_quote_for_display(measured.front().group) + "` shows each partition");
+    hint("the lag is unknown if a partition is offline or its topic was deleted; " +
+         suggest({"kz", "lag", measured.front().group}) + " shows each partition");
   }
   return 0;
 }

@@ -125,7 +125,9 @@ constexpr Option kTransactionsOptions[] = {
 // Formats a failed request as Apache's tool does.
 std::unexpected<ToolError> request_failed(const std::string& action, const AdminError& cause) {
   const char* debug_advice = wait_policy().apache_messages ? ". Enable debug logging for additional detail." : "";
-  return std::unexpected(message_only_error(action + ": " + cause.message + debug_advice, error_hint(cause)));
+  ToolError error = message_only_error(action + ": " + cause.message + debug_advice, error_hint(cause));
+  error.missing = ToolError(cause).missing;
+  return std::unexpected(std::move(error));
 }
 
 // For operations that name the failed step themselves.

@@ -51,3 +51,9 @@ def test_a_name_that_looks_like_a_command_is_shown_unchanged(cluster):
 )
 def test_a_misspelled_topic_gets_the_similar_name(cluster, words):
     assert "hint: did you mean orders? " in cluster.tool(*words.split(), input="x\n", check=1).stderr
+
+
+def test_a_misspelled_group_gets_the_similar_name(cluster):
+    words = "--reset-offsets --group billing --topic orders --to-earliest --execute --yes".split()
+    cluster.tool("consumer-groups", *words, check=0)
+    assert "hint: did you mean billing? " in cluster.tool("lag", "biling", check=1).stderr
