@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "cmd/cli/own_syntax.h"
-#include "cmd/ui/api/common/config_preview.h"
 #include "cmd/ui/api/handlers/handlers.h"
+#include "core/admin/config_preview.h"
 #include "core/admin/configs.h"
 #include "core/admin/records.h"
 #include "core/base/saturating_add.h"
@@ -116,15 +116,15 @@ void describe_config_change(const ConfigResource& resource, const admin::ConfigC
   const std::optional<std::string> own = lookup(plan.current), inherited = lookup(plan.inherited);
   const auto shown = [&](const std::optional<std::string>& dynamic) -> std::optional<std::string> {
     if (resource.is_secret(key)) return dynamic ? std::optional(kHiddenValue) : std::nullopt;
-    if (dynamic) return readable_config_value(key, *dynamic);
-    return inherited ? std::optional(readable_config_value(key, *inherited) + ", the default") : std::nullopt;
+    if (dynamic) return admin::readable_config_value(key, *dynamic);
+    return inherited ? std::optional(admin::readable_config_value(key, *inherited) + ", the default") : std::nullopt;
   };
   change.add(key, shown(own), shown(value));
   if (!value && !inherited) {
     if (key.contains("retention.") || key.ends_with("cleanup.policy"))
       change.warnings.push_back("The default of " + key +
                                 " applies again, and may delete records that are kept today.");
-  } else if (auto warning = data_loss_warning(key, own ? own : inherited, value ? *value : *inherited)) {
+  } else if (auto warning = admin::data_loss_warning(key, own ? own : inherited, value ? *value : *inherited)) {
     change.warnings.push_back(std::move(*warning));
   }
 }

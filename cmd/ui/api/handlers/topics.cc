@@ -5,8 +5,8 @@
 
 #include <ranges>
 #include "cmd/cli/own_syntax.h"
-#include "cmd/ui/api/common/config_preview.h"
 #include "cmd/ui/api/handlers/handlers.h"
+#include "core/admin/config_preview.h"
 #include "core/admin/configs.h"
 #include "core/admin/log_dirs.h"
 #include "core/admin/records.h"
@@ -255,7 +255,7 @@ Response create_topic(Call& call) {
   if (topic.partitions > 0) command.option("--partitions", std::to_string(topic.partitions));
   if (topic.replication_factor > 0) command.option("--replication-factor", std::to_string(topic.replication_factor));
   for (const auto& entry : topic.configs) {
-    call.change.add(entry.first, std::nullopt, readable_config_value(entry.first, entry.second));
+    call.change.add(entry.first, std::nullopt, admin::readable_config_value(entry.first, entry.second));
     command.option("--config", entry.first + "=" + entry.second);
   }
   call.change.add_command(command);

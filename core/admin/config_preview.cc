@@ -1,4 +1,4 @@
-#include "cmd/ui/api/common/config_preview.h"
+#include "core/admin/config_preview.h"
 
 #include <fmt/format.h>
 
@@ -6,7 +6,7 @@
 #include "core/text/duration.h"
 #include "core/text/number.h"
 
-namespace kz::cmd::ui {
+namespace kz::admin {
 namespace {
 
 std::string quantity_text(const std::string& key, int64_t number) {
@@ -47,4 +47,4 @@ std::optional<std::string> data_loss_warning(const std::string& key, const std::
                            quantity_text(key, limit));
 }
 
-}  // namespace kz::cmd::ui
+}  // namespace kz::admin

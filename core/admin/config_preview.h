@@ -3,7 +3,7 @@
 #include <optional>
 #include <string>
 
-namespace kz::cmd::ui {
+namespace kz::admin {
 
 // Adds the unit in which people think to a duration or a size: "7d (604800000)". Returns other values unchanged.
 std::string readable_config_value(const std::string& key, const std::string& value);
@@ -12,4 +12,4 @@ std::string readable_config_value(const std::string& key, const std::string& val
 std::optional<std::string> data_loss_warning(const std::string& key, const std::optional<std::string>& before,
                                              const std::string& after);
 
-}  // namespace kz::cmd::ui
+}  // namespace kz::admin
