@@ -1,14 +1,34 @@
 #include "core/admin/acls.h"
 
+#include <fmt/format.h>
+#include <algorithm>
 #include <boost/json.hpp>
+#include <cctype>
+#include <ranges>
 #include <utility>
 
 #include "core/kafka/message/create_acls.h"
 #include "core/kafka/message/delete_acls.h"
 #include "core/kafka/message/describe_acls.h"
+#include "core/text/number.h"
+#include "core/text/text.h"
 
 namespace kz::admin {
 namespace {
+
+// Whether brokers write a client's address like this: "10.0.0.1", or "0:0:0:0:0:0:0:1" for ::1.
+bool is_client_address(std::string_view host) {
+  const bool v6 = host.contains(':');
+  if (v6) host = host.substr(0, host.find('%'));
+  size_t count = 0;
+  for (const auto part : std::views::split(host, v6 ? ':' : '.')) {
+    const std::string_view text(part.begin(), part.end());
+    const unsigned number = parse_integer<unsigned>(text, v6 ? 16 : 10).value_or(0);
+    if (text != (v6 ? fmt::format("{:x}", number & 0xffff) : std::to_string(number & 0xff))) return false;
+    ++count;
+  }
+  return count == (v6 ? 8 : 4);
+}
 
 // ANY has this wire value in all four ACL enumerations.
 constexpr int8_t kAclAny = 1;
@@ -47,6 +67,27 @@ void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const Acl
                              {"host", row.entry.host},
                              {"operation", kafka::operation_constant(row.entry.operation)},
                              {"permission", kafka::permission_constant(row.entry.permission)}};
+}
+
+std::optional<std::string> acl_never_matches(const AclResource& resource, const AclEntry& entry) {
+  // A principal builder may use other types than User.
+  const std::string type = entry.principal.substr(0, entry.principal.find(':'));
+  const std::string_view name =
+      std::string_view(entry.principal).substr(std::min(type.size() + 1, entry.principal.size()));
+  if ((type != "User" && equals_ignore_case(trim(type), "User")) || name.empty() || name != trim(name)) {
+    return fmt::format("No client has the principal '{}'; write it as in User:{}", entry.principal,
+                       name.empty() ? "alice" : trim(name));
+  }
+  if (entry.host != "*" && !is_client_address(entry.host)) {
+    return fmt::format("No client has the host '{}'; use * or an IP address, such as 127.0.0.1 or 0:0:0:0:0:0:0:1",
+                       entry.host);
+  }
+  const auto in_topic_name = [](unsigned char c) { return std::isalnum(c) != 0 || c == '.' || c == '_' || c == '-'; };
+  const bool all = resource.name == kafka::kAnyResource && resource.pattern == kafka::PatternType::kLiteral;
+  if (resource.type != kafka::ResourceType::kTopic || all || std::ranges::all_of(resource.name, in_topic_name))
+    return std::nullopt;
+  return fmt::format("No topic can have '{}' in its name; use a name, a prefix without *, or the literal name *",
+                     resource.name);
 }
 
 Task<AdminResult<Acls>> describe_acls(Client& client, std::vector<AclResource> filters) {

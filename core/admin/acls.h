@@ -2,6 +2,7 @@
 #pragma once
 #include <boost/json/value_from.hpp>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -26,6 +27,10 @@ void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const Acl
 
 // Returns the ACLs of the resources that match any of the filters, or all ACLs if there are no filters.
 Task<AdminResult<Acls>> describe_acls(Client& client, std::vector<AclResource> filters);
+
+// Returns why this ACL can never match a request, or nullopt. Brokers accept such an ACL, and compare its texts
+// exactly.
+std::optional<std::string> acl_never_matches(const AclResource& resource, const AclEntry& entry);
 
 struct AclChange {
   AclResource resource;  // for a deletion, a filter

@@ -90,10 +90,15 @@ AdminResult<ConfigChangePlan> config_change_plan(const ConfigChangeOptions& opti
                                : std::nullopt;
     if (inherited) plan.inherited[entry.name] = *inherited;
   }
+  // A broker's retention usually comes from a key with another unit.
+  for (const auto& [key, unit_ms] : {std::pair("log.retention.minutes", 60'000), {"log.retention.hours", 3'600'000}}) {
+    const auto count = plan.inherited.contains(key) ? parse_integer<int32_t>(plan.inherited[key]) : std::nullopt;
+    if (count) plan.inherited.emplace("log.retention.ms", std::to_string(*count < 0 ? -1 : int64_t{*count} * unit_ms));
+  }
   std::erase_if(current,
                 [&](const ConfigEntry& e) { return !is_dynamic_config(options.resource_type, options.name, e); });
   const bool loggers = options.resource_type == kafka::config_resource::kBrokerLogger;
-  std::vector<std::string> unknown = options.remove;
+  std::vector<std::string> unknown = options.may_be_unset ? std::vector<std::string>() : options.remove;
   if (loggers) {
     for (const auto& [key, value] : options.set) unknown.push_back(key);
   }

@@ -111,6 +111,7 @@ struct ConfigChangeOptions {
   std::string name{};
   std::map<std::string, std::string> set{};
   std::vector<std::string> remove{};
+  bool may_be_unset = false;  // a key to remove need not be set, as when a change is repeated
 };
 struct ConfigChangePlan {
   int8_t resource_type = kafka::config_resource::kTopic;

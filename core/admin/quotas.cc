@@ -74,7 +74,7 @@ Task<AdminResult<QuotaChangePlan>> plan_quota_change(Client& client, QuotaChange
   for (const std::string& key : plan.change.remove) {
     if (std::ranges::count(plan.current, key, &QuotaValue::key) == 0) unknown.push_back(key);
   }
-  if (unknown.empty()) co_return std::move(plan);
+  if (unknown.empty() || plan.change.may_be_unset) co_return std::move(plan);
   co_return std::unexpected(AdminError::invalid_config(fmt::format("Invalid config(s): {}", fmt::join(unknown, ","))));
 }
 

@@ -46,6 +46,7 @@ struct QuotaChange {
   QuotaEntity entity{};
   std::map<std::string, double> set{};
   std::vector<std::string> remove{};
+  bool may_be_unset = false;  // a quota to remove need not be set, as when a change is repeated
 };
 struct QuotaChangePlan {
   QuotaChange change;

@@ -5,6 +5,7 @@
 #include <functional>
 #include <utility>
 
+#include "core/admin/configs.h"
 #include "core/kafka/message/delete_records.h"
 #include "core/kafka/message/list_offsets.h"
 
@@ -84,11 +85,29 @@ void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const Off
                              {"offset", offset < 0 ? boost::json::value() : boost::json::value(offset)}};
 }
 
+std::string compacted_topic_text(const std::string& topic) {
+  return "Topic " + topic +
+         " is compacted, so its records cannot be deleted by offset; delete a key with a tombstone, or set "
+         "cleanup.policy to compact,delete";
+}
+
 Task<AdminResult<void>> validate_delete_records(Client& client, DeleteRecordsOffsets offsets) {
   ListOffsetsOptions latest;
   for (const auto& entry : offsets) latest.partitions.push_back(entry.first);
   auto verified = co_await verify_partitions(client, latest.partitions);
   if (!verified) co_return std::move(verified);
+  DescribeConfigsOptions policies{.keys = std::vector<std::string>{"cleanup.policy"}};
+  for (const auto& entry : offsets) {
+    if (!policies.names.empty() && policies.names.back() == entry.first.topic) continue;
+    policies.names.push_back(entry.first.topic);
+  }
+  const DescribedConfigs described = co_await describe_configs(client, std::move(policies));
+  for (const auto& [topic, entries] : described) {
+    for (const ConfigEntry& entry : entries.value_or(std::vector<ConfigEntry>())) {
+      if (entry.name != "cleanup.policy" || entry.value != "compact") continue;
+      co_return std::unexpected(AdminError::of(kafka::ErrorCode::kPolicyViolation, compacted_topic_text(topic)));
+    }
+  }
   const ByPartition<int64_t> ends = co_await list_offsets(client, std::move(latest));
   for (const auto& [tp, end] : ends) {
     if (!end) co_return std::unexpected(end.error());

@@ -54,8 +54,10 @@ void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const Off
 
 // For each partition, the offset before which records are deleted. -1 means the high watermark.
 using DeleteRecordsOffsets = std::map<TopicPartition, int64_t>;
-// Fails if a partition does not exist or an offset is out of range. DeleteRecords has no validate-only mode, so this
-// checks on the client.
+// The reason for which a broker rejects a deletion with POLICY_VIOLATION, and the remedy.
+std::string compacted_topic_text(const std::string& topic);
+// Fails if a partition does not exist, its topic is only compacted, or an offset is out of range. DeleteRecords has no
+// validate-only mode, so this checks on the client.
 Task<AdminResult<void>> validate_delete_records(Client& client, DeleteRecordsOffsets offsets);
 // Advances the log start offsets (KIP-107). Returns the new low watermark or an error for each partition.
 Task<ByPartition<int64_t>> delete_records(Client& client, DeleteRecordsOffsets offsets);

@@ -3,7 +3,12 @@
 #include <fmt/format.h>
 #include <algorithm>
 #include <boost/json.hpp>
+#include <set>
+#include <span>
 #include <utility>
+
+#include "core/kafka/znode/paths.h"
+#include "core/kafka/znode/payloads.h"
 
 namespace kz::admin {
 namespace {
@@ -21,11 +26,43 @@ auto znode_callback(Future<ZnodeResult<T>>& result, const std::string& path) {
   };
 }
 
+constexpr const char* kSecretDirectories[] = {"/config/users/", "/config/users-declared/", "/config/brokers/",
+                                              "/delegation_token/tokens/"};
+constexpr const char* kMetadataDirectories[] = {"/brokers/ids/",        "/brokers/topics/",          "/brokers/seqid/",
+                                                "/cluster/id/",         "/config/brokers/",          "/config/topics/",
+                                                "/config/users/",       "/controller_epoch/",        "/kafka-acl/",
+                                                "/kafka-acl-extended/", "/latest_producer_id_block/"};
+// Brokers create both. A tool that adds a user before the first broker starts creates the second.
+constexpr const char* kClusterMarks[] = {zkpath::kBrokerIds, zkpath::kConfigChanges};
+
+// Whether a path leads through one of these directories of a cluster. If in doubt, it does.
+Task<bool> in_cluster_directory(client::ZkClient& zookeeper, std::vector<std::string> full_paths,
+                                std::span<const char* const> directories) {
+  const std::string top = zookeeper.full("/");
+  const size_t chroot_size = top == "/" ? 0 : top.size();
+  std::set<std::string> roots;
+  for (const std::string& path : full_paths) {
+    for (const char* directory : directories) {
+      for (size_t at = path.find(directory); at != std::string::npos; at = path.find(directory, at + 1)) {
+        if (at < chroot_size) co_return true;
+        roots.insert(path.substr(chroot_size, at - chroot_size));
+      }
+    }
+  }
+  for (const std::string& root : roots) {
+    for (const char* mark : kClusterMarks) {
+      const auto found = co_await stat_znode(zookeeper, root + mark, false);
+      if (znode_code(found) != zk::KeeperCode::kNoNode) co_return true;
+    }
+  }
+  co_return false;
+}
+
 }  // namespace
 
 void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const ZnodeStat& node) {
   const auto id = [](int64_t v) { return boost::json::value(fmt::format("{:#x}", static_cast<uint64_t>(v))); };
-  const zk::Stat& s = node.stat;
+  const zk::Stat s = node.stat.value_or(zk::Stat());
   json = boost::json::object{{"path", node.path},
                              {"num_children", s.num_children},
                              {"data_length", s.data_length},
@@ -38,11 +75,9 @@ void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const Zno
                              {"pzxid", id(s.pzxid)},
                              {"cversion", s.cversion},
                              {"aversion", s.aversion}};
-}
-
-bool znode_holds_secrets(std::string_view full_path) {
-  return full_path.contains("/config/users/") || full_path.contains("/config/users-declared/") ||
-         full_path.contains("/config/brokers/") || full_path.contains("/delegation_token/tokens/");
+  for (auto& member : json.get_object()) {
+    if (!node.stat && member.key() != "path") member.value() = nullptr;
+  }
 }
 
 std::string child_path(const std::string& parent, const std::string& name) {
@@ -113,32 +148,48 @@ Task<ZnodeResult<std::vector<std::string>>> list_znode_children(client::ZkClient
 }
 
 Task<ZnodeResult<std::vector<ZnodeStat>>> stat_znodes(client::ZkClient& zookeeper, std::vector<std::string> paths) {
-  using Response = std::pair<zk::KeeperCode, zk::Stat>;
-  std::vector<Future<Response>> responses(paths.size());
-  for (size_t i = 0; i < paths.size(); ++i) {
-    zookeeper.exists(paths[i], nullptr, [done = responses[i].callback()](zk::KeeperCode code, const zk::Stat& stat) {
-      done(Response(code, stat));
-    });
-  }
+  std::vector<Future<ZnodeResult<zk::Stat>>> responses(paths.size());
+  for (size_t i = 0; i < paths.size(); ++i) zookeeper.exists(paths[i], nullptr, znode_callback(responses[i], paths[i]));
   std::vector<ZnodeStat> out;
   for (size_t i = 0; i < paths.size(); ++i) {
-    Future<Response> pending = std::move(responses[i]);
-    const Response response = co_await pending;
-    if (response.first == zk::KeeperCode::kNoNode || response.first == zk::KeeperCode::kNoAuth) continue;
-    if (response.first != zk::KeeperCode::kOk) co_return znode_failure(response.first, paths[i]);
-    out.push_back({std::move(paths[i]), response.second});
+    Future<ZnodeResult<zk::Stat>> pending = std::move(responses[i]);
+    const ZnodeResult<zk::Stat> stat = co_await pending;
+    if (znode_code(stat) == zk::KeeperCode::kNoNode) continue;
+    if (!stat && stat.error().code != zk::KeeperCode::kNoAuth) co_return std::unexpected(stat.error());
+    out.push_back({std::move(paths[i]), stat ? std::optional(*stat) : std::nullopt});
   }
   co_return std::move(out);
 }
 
-Task<ZnodeResult<std::vector<std::string>>> list_znode_subtree(client::ZkClient& zookeeper, std::string path,
-                                                               size_t count_max) {
-  std::vector<std::string> paths(1, path);
-  for (size_t i = 0; i < paths.size() && paths.size() <= count_max; ++i) {
-    KZ_CO_TRY(const auto names, co_await list_znode_children(zookeeper, paths[i]));
-    for (const std::string& name : names) paths.push_back(child_path(paths[i], name));
+Task<ZnodeResult<std::vector<ZnodeStat>>> list_znode_subtree(client::ZkClient& zookeeper, std::string path,
+                                                             size_t count_max) {
+  std::vector<ZnodeStat> nodes(1);
+  nodes[0].path = std::move(path);
+  for (std::vector<size_t> unlisted(1, 0); !unlisted.empty() && nodes.size() <= count_max;) {
+    const size_t index = unlisted.back(), first_child = nodes.size();
+    unlisted.pop_back();
+    auto children = co_await get_znode_children(zookeeper, nodes[index].path, false);
+    if (children) {
+      nodes[index].stat = children->stat;
+      std::ranges::sort(children->names);
+      for (const std::string& name : children->names) nodes.push_back({child_path(nodes[index].path, name)});
+      for (size_t i = nodes.size(); i > first_child; --i) unlisted.push_back(i - 1);
+    } else if (index > 0 && children.error().code == zk::KeeperCode::kNoNode) {
+      nodes[index].path.clear();  // deleted since it was listed
+    } else if (index == 0 || children.error().code != zk::KeeperCode::kNoAuth) {
+      co_return std::unexpected(children.error());
+    }
   }
-  co_return std::move(paths);
+  if (nodes.size() <= count_max) std::erase_if(nodes, [](const ZnodeStat& node) { return node.path.empty(); });
+  co_return std::move(nodes);
+}
+
+std::string subtree_state(const std::vector<ZnodeStat>& subtree) {
+  int64_t zxid = 0;
+  for (const ZnodeStat& node : subtree) {
+    if (node.stat) zxid = std::max({zxid, node.stat->mzxid, node.stat->pzxid});
+  }
+  return fmt::format("{} znode{}, last changed at zxid {:#x}", subtree.size(), subtree.size() == 1 ? "" : "s", zxid);
 }
 
 Task<ZnodeResult<void>> change_znodes(client::ZkClient& zookeeper, std::vector<client::ZkClient::Op> operations) {
@@ -155,6 +206,23 @@ Task<ZnodeResult<void>> change_znodes(client::ZkClient& zookeeper, std::vector<c
         done(ZnodeResult<void>());
       });
   co_return co_await result;
+}
+
+Task<bool> znode_holds_secrets(client::ZkClient& zookeeper, std::string path) {
+  return in_cluster_directory(zookeeper, {zookeeper.full(path)}, kSecretDirectories);
+}
+
+Task<bool> znodes_hold_metadata(client::ZkClient& zookeeper, std::vector<std::string> paths) {
+  for (std::string& path : paths) path = zookeeper.full(path) + "/";
+  return in_cluster_directory(zookeeper, std::move(paths), kMetadataDirectories);
+}
+
+Task<ZnodeResult<bool>> zookeeper_has_cluster(client::ZkClient& zookeeper, std::string cluster_id) {
+  const auto node = co_await get_znode(zookeeper, zkpath::kClusterId, false);
+  if (znode_code(node) == zk::KeeperCode::kNoNode) co_return false;
+  if (!node) co_return std::unexpected(node.error());
+  const auto found = zkdata::decode_cluster_id(node->data.value_or(""));
+  co_return found && *found == cluster_id;
 }
 
 }  // namespace kz::admin

@@ -32,9 +32,9 @@ zk::KeeperCode znode_code(const ZnodeResult<T>& result) {
 
 struct ZnodeStat {
   std::string path{};
-  zk::Stat stat{};
+  std::optional<zk::Stat> stat{};  // nullopt if the client may not read the znode
 };
-// The keys of `kz zk-cli stat -o json`.
+// The keys of `kz zk-cli stat -o json`. Without a stat, all but the path are null.
 void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const ZnodeStat& node);
 
 struct Znode {
@@ -51,9 +51,6 @@ struct ZnodeAcl {
   zk::AclList entries{};
   zk::Stat stat{};
 };
-
-// Whether Kafka stores SCRAM credentials, encoded passwords or delegation tokens at this path, under any chroot.
-bool znode_holds_secrets(std::string_view full_path);
 
 std::string child_path(const std::string& parent, const std::string& name);
 
@@ -73,12 +70,25 @@ Task<ZnodeResult<void>> sync_znode(client::ZkClient& zookeeper, std::string path
 
 // Returns the names, sorted.
 Task<ZnodeResult<std::vector<std::string>>> list_znode_children(client::ZkClient& zookeeper, std::string path);
-// Pipelines the requests. Omits znodes that do not exist or may not be read.
+// Pipelines the requests. Omits znodes that do not exist.
 Task<ZnodeResult<std::vector<ZnodeStat>>> stat_znodes(client::ZkClient& zookeeper, std::vector<std::string> paths);
-// Returns the path and its descendants, parents first. Stops as soon as there are more than `count_max`.
-Task<ZnodeResult<std::vector<std::string>>> list_znode_subtree(client::ZkClient& zookeeper, std::string path,
-                                                               size_t count_max);
+// Returns the path and its descendants in the order of `ls -R`, parents first. It lacks what lies below a znode that
+// the client may not read. Stops as soon as there are more than `count_max`, and then some stats are missing.
+Task<ZnodeResult<std::vector<ZnodeStat>>> list_znode_subtree(client::ZkClient& zookeeper, std::string path,
+                                                             size_t count_max);
+// "3 znodes, last changed at zxid 0x2a". Each creation, deletion and change of data in the subtree changes this text.
+std::string subtree_state(const std::vector<ZnodeStat>& subtree);
 // Applies all operations or none. The error names the first operation that failed.
 Task<ZnodeResult<void>> change_znodes(client::ZkClient& zookeeper, std::vector<client::ZkClient::Op> operations);
+
+// These two recognize a Kafka cluster under any chroot, and tell it from an application that uses the same names.
+// Whether Kafka stores SCRAM credentials, encoded passwords or delegation tokens at this path.
+Task<bool> znode_holds_secrets(client::ZkClient& zookeeper, std::string path);
+// Whether a cluster depends on any of these znodes.
+Task<bool> znodes_hold_metadata(client::ZkClient& zookeeper, std::vector<std::string> paths);
+
+// The address in the brokers' zookeeper.connect can lead elsewhere from this machine, as localhost does. Returns
+// whether this ZooKeeper has the cluster with this id at the client's chroot. Use it only if it does.
+Task<ZnodeResult<bool>> zookeeper_has_cluster(client::ZkClient& zookeeper, std::string cluster_id);
 
 }  // namespace kz::admin

@@ -221,6 +221,7 @@ paths:
   /api/clusters/{cluster}/delete-topics:
     post:
       summary: Delete topics
+      description: Topics that do not exist are skipped with a warning, unless none exists.
       x-permission: admin
       parameters: [{$ref: '#/components/parameters/cluster'}, {$ref: '#/components/parameters/dry_run'}]
       requestBody:
@@ -231,7 +232,7 @@ paths:
               type: object
               required: [topics]
               additionalProperties: false
-              properties: {topics: {type: array, items: {type: string}}}
+              properties: {topics: {type: array, items: {type: string}}, basis: {$ref: '#/components/schemas/Basis'}}
       responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
   /api/clusters/{cluster}/topics/{topic}:
     get:
@@ -295,6 +296,7 @@ paths:
               required: [offsets]
               additionalProperties: false
               properties:
+                basis: {$ref: '#/components/schemas/Basis'}
                 offsets:
                   type: array
                   items:
@@ -732,6 +734,7 @@ paths:
         default: {$ref: '#/components/responses/Error'}
     post:
       summary: Set a user's SCRAM password
+      description: The new password also replaces that of the user's other mechanism.
       x-permission: admin
       parameters: [{$ref: '#/components/parameters/cluster'}, {$ref: '#/components/parameters/dry_run'}]
       requestBody:
@@ -747,10 +750,12 @@ paths:
                 mechanism: {enum: [SCRAM-SHA-256, SCRAM-SHA-512]}
                 password: {type: string}
                 iterations: {type: integer, description: 'Default: 4096.'}
+                create: {type: boolean, description: Fail with the code conflict if the user exists.}
+                basis: {$ref: '#/components/schemas/Basis'}
       responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
   /api/clusters/{cluster}/delete-user:
     post:
-      summary: Delete a user's SCRAM credential
+      summary: Delete a user's SCRAM credentials
       x-permission: admin
       parameters: [{$ref: '#/components/parameters/cluster'}, {$ref: '#/components/parameters/dry_run'}]
       requestBody:
@@ -759,9 +764,12 @@ paths:
           application/json:
             schema:
               type: object
-              required: [user, mechanism]
+              required: [user]
               additionalProperties: false
-              properties: {user: {type: string}, mechanism: {enum: [SCRAM-SHA-256, SCRAM-SHA-512]}}
+              properties:
+                user: {type: string}
+                mechanism: {enum: [SCRAM-SHA-256, SCRAM-SHA-512], description: 'Default: both.'}
+                basis: {$ref: '#/components/schemas/Basis'}
       responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
   /api/clusters/{cluster}/quotas:
     get:
@@ -802,6 +810,7 @@ paths:
                 client_id: {type: [string, 'null']}
                 ip: {type: [string, 'null']}
                 set: {type: object, additionalProperties: {type: number}}
+                basis: {$ref: '#/components/schemas/Basis'}
                 delete: {type: array, items: {type: string}}
       responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
   /api/clusters/{cluster}/reassignments:
@@ -1104,7 +1113,7 @@ paths:
         default: {$ref: '#/components/responses/Error'}
   /api/clusters/{cluster}/zookeeper/children:
     get:
-      summary: The children of a znode, sorted by name
+      summary: The children of a znode, sorted by name, but with the one that equals the filter first
       x-permission: view
       parameters:
       - {$ref: '#/components/parameters/cluster'}
@@ -1119,11 +1128,12 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [total, items]
+                required: [total, items, unreadable]
                 additionalProperties: false
                 properties:
-                  total: {type: integer, description: The number of items that match the filter.}
+                  total: {type: integer, description: The number of children that match the filter.}
                   items: {type: array, items: {$ref: '#/components/schemas/Stat'}}
+                  unreadable: {type: array, items: {type: string}, description: The paths on this page that the console may not read.}
         default: {$ref: '#/components/responses/Error'}
   /api/clusters/{cluster}/zookeeper/node:
     get:
@@ -1152,6 +1162,7 @@ paths:
                 path: {type: string}
                 data: {type: string}
                 encoding: {enum: [utf-8, base64], description: 'Of data. Default: utf-8.'}
+                basis: {$ref: '#/components/schemas/Basis'}
       responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
   /api/clusters/{cluster}/zookeeper/set:
     post:
@@ -1171,6 +1182,7 @@ paths:
                 data: {type: string}
                 encoding: {enum: [utf-8, base64], description: 'Of data. Default: utf-8.'}
                 version: {type: integer, description: Fails with the code conflict if the znode has another version.}
+                mzxid: {type: string, description: 'The same for the mzxid, which also tells a znode that was deleted and created again.'}
       responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
   /api/clusters/{cluster}/zookeeper/delete:
     post:
@@ -1189,6 +1201,7 @@ paths:
                 path: {type: string}
                 version: {type: integer}
                 recursive: {type: boolean, description: 'Also delete its descendants, up to 10,000.'}
+                basis: {$ref: '#/components/schemas/Basis'}
       responses: {'200': {$ref: '#/components/responses/Change'}, default: {$ref: '#/components/responses/Error'}}
   /api/dev/status:
     get:
@@ -1913,6 +1926,7 @@ components:
       properties:
         set: {type: object, additionalProperties: {type: string}}
         delete: {type: array, items: {type: string}}
+        basis: {$ref: '#/components/schemas/Basis'}
     Topic:
       type: object
       required: [topic, partitions, replication_factor, topic_id, internal, under_replicated, offline]

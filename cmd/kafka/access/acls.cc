@@ -60,6 +60,7 @@ class AclSteps {
         out_(context.out) {}
 
   Done run() {
+    if (options_.has("add") && context_.invocation.by_own_name()) KZ_RETURN_IF_ERROR(check_added());
     if (options_.has("dry-run") && !options_.has("list")) return print_dry_run();
     if (options_.has("add")) {
       for (const auto& [resource, entries] : request_.entries) {
@@ -80,6 +81,15 @@ class AclSteps {
 
  private:
   bool classic() const { return format_ == Format::kClassic; }
+
+  Done check_added() const {
+    for (const auto& [resource, entries] : request_.entries) {
+      for (const AclEntry& entry : entries) {
+        if (auto reason = admin::acl_never_matches(resource, entry)) return std::unexpected(illegal_argument(*reason));
+      }
+    }
+    return {};
+  }
 
   // Prints only the entries that would actually be added or removed.
   Done print_dry_run() {

@@ -53,6 +53,8 @@ std::expected<int, ToolError> delete_records_steps(Tool& tool) {
   for (const auto& [tp, low] : results) {
     failed = failed || !low;
     const std::string error = low ? "" : tool.item_error(low.error());
+    if (!low && low.error().kafka_error == kafka::ErrorCode::kPolicyViolation && tool.invocation.by_own_name())
+      tool.hint_once(admin::compacted_topic_text(tp.topic));
     if (classic) {
       tool.out.line("partition: " + tp.text() +
                     (low ? "\tlow_watermark: " + std::to_string(*low) : "\terror: " + error));

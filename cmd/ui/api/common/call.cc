@@ -71,6 +71,8 @@ Page::Page(Input& query)
 
 bool Page::matches(std::string_view name) const { return filter_.empty() || lower(name).contains(filter_); }
 
+bool Page::is_filter(std::string_view name) const { return equals_ignore_case(name, filter_); }
+
 json::value Page::result(size_t total, json::array items) {
   json::object out;
   out["total"] = total;

@@ -77,6 +77,7 @@ class Page {
  public:
   explicit Page(Input& query);
   bool matches(std::string_view name) const;
+  bool is_filter(std::string_view name) const;
 
   template <class T>
   std::span<const T> slice(const std::vector<T>& items) const {

@@ -23,12 +23,14 @@ using kafka::ResourceType;
 constexpr size_t kNewSaltBytes = 20;
 constexpr const char* kDefaultEntity = "<default>";
 
-admin::Acls read_acls(Input& body) {
+// A new ACL is trimmed, as by kz acls. One to delete may have been stored with spaces.
+admin::Acls read_acls(Input& body, bool create) {
   admin::Acls acls;
   for (Input& acl : body.objects("acls")) {
+    const auto name = [&](const char* key) { return create ? std::string(trim(acl.text(key))) : acl.text(key); };
     const kafka::AclResource resource{kafka::resource_type(acl.text("resource_type")),
-                                      kafka::pattern_type(acl.text("pattern_type")), acl.text("name")};
-    const kafka::AclEntry entry{acl.text("principal"), acl.text("host"), kafka::acl_operation(acl.text("operation")),
+                                      kafka::pattern_type(acl.text("pattern_type")), name("name")};
+    const kafka::AclEntry entry{name("principal"), name("host"), kafka::acl_operation(acl.text("operation")),
                                 kafka::acl_permission(acl.text("permission"))};
     // ANY and MATCH would turn a deletion into a filter.
     acl.require(resource.type > ResourceType::kAny, "resource_type", "must be a resource type such as TOPIC");
@@ -64,12 +66,16 @@ void describe_acl_change(Call& call, const kafka::AclResource& resource, const k
 }
 
 Response change_acls(Call& call, bool create) {
-  const admin::Acls acls = read_acls(call.body);
+  const admin::Acls acls = read_acls(call.body, create);
   KZ_CO_RETURN_IF_ERROR(co_await call.connect());
   call.change.summary = create ? "Create ACLs" : "Delete ACLs";
   call.needs(AclOperation::kAlter, ResourceType::kCluster);  // Alter implies Describe
   std::vector<admin::AclChange> changes;
   for (const auto& wanted : acls) {
+    for (const kafka::AclEntry& entry : wanted.second) {
+      const auto reason = admin::acl_never_matches(wanted.first, entry);
+      if (create && reason) co_return api_failure(ApiErrc::kInvalidRequest, *reason);
+    }
     const admin::AclChange change{wanted.first, wanted.second};
     std::vector<kafka::AclResource> filters(1, wanted.first);
     KZ_CO_TRY(const auto existing, co_await admin::describe_acls(call.client(), std::move(filters)));
@@ -86,43 +92,72 @@ Response change_acls(Call& call, bool create) {
   co_return call.change_result();
 }
 
-Response change_credential(Call& call, bool remove) {
-  admin::AlterScramOptions options{call.body.text("user")};
-  const sasl::ScramMechanism mechanism =
-      sasl::kScramMechanisms[call.body.choice("mechanism", {"SCRAM-SHA-256", "SCRAM-SHA-512"})];
-  const std::string key(sasl::scram_name(mechanism));
-  call.body.require(!options.user.empty(), "user", "must not be empty");
-  ShellCommand command = call.cluster->command("configs").word("--alter").option("--user", options.user);
-  std::optional<std::string> before, after;
-  if (remove) {
-    options.remove.push_back(mechanism);
-    command.option("--delete-config", key);
-  } else {
-    const auto iterations = call.body.maybe_integer("iterations", sasl::kScramIterationsMin, sasl::kScramIterationsMax)
-                                .value_or(sasl::kScramIterationsMin);
-    options.set.push_back(
-        {mechanism, static_cast<int32_t>(iterations), call.body.text("password"), server::random_bytes(kNewSaltBytes)});
-    call.body.require(!options.set[0].password.empty(), "password", "must not be empty");
-    after = fmt::format("a new password, iterations={}", iterations);
-    command.quoted_option("--add-config",
-                          shell_quote_for_display(fmt::format("{}=[iterations={},password=", key, iterations)) +
-                              secret_variable("password") + "']'");
-  }
+// A user has a password for each mechanism. All of them change together, so that no old one stays valid.
+Response change_credentials(Call& call, bool remove) {
+  const std::string user = call.body.text("user"), password = remove ? "" : call.body.text("password");
+  const auto chosen = call.body.maybe_choice("mechanism", {"SCRAM-SHA-256", "SCRAM-SHA-512"});
+  const auto chosen_iterations =
+      remove ? std::nullopt
+             : call.body.maybe_integer("iterations", sasl::kScramIterationsMin, sasl::kScramIterationsMax);
+  const bool create = !remove && call.body.flag("create");
+  call.body.require(!user.empty(), "user", "must not be empty");
+  call.body.require(remove || chosen, "mechanism", "is required");
+  call.body.require(remove || !password.empty(), "password", "must not be empty");
   KZ_CO_RETURN_IF_ERROR(co_await call.connect());
-  call.change.summary = (remove ? "Delete the " : "Set the ") + key + " password of user " + options.user;
+  const std::string chosen_key(chosen ? sasl::scram_name(sasl::kScramMechanisms[*chosen]) : "SCRAM");
+  call.change.summary = (remove ? "Delete the " : "Set the ") + chosen_key + " password of user " + user;
   call.needs(AclOperation::kAlter, ResourceType::kCluster);
-  std::vector<std::string> names(1, options.user);
+  std::vector<std::string> names(1, user);
   KZ_CO_TRY(const auto users, co_await admin::describe_scram_users(call.client(), std::move(names)));
-  for (const admin::ScramUser& user : users) {
-    for (const admin::ScramCredentialInfo& credential : user.credentials) {
-      if (credential.mechanism == key) before = fmt::format("iterations={}", credential.iterations);
-    }
+  if (!users.empty() && users[0].error) co_return std::unexpected(*users[0].error);
+  if (!users.empty() && create)
+    co_return api_failure(ApiErrc::kConflict, "User " + user + " already exists", "change the user's password instead");
+  std::map<std::string, int32_t> stored;  // the iterations of each mechanism
+  for (const admin::ScramUser& each : users) {
+    for (const admin::ScramCredentialInfo& info : each.credentials) stored[info.mechanism] = info.iterations;
   }
-  if (remove && !before)
-    co_return api_failure(ApiErrc::kNotFound, "User " + options.user + " has no " + key + " password");
-  call.change.add(key, before, after);
-  call.change.add_command(command);
-  if (!call.dry_run) KZ_CO_RETURN_IF_ERROR(co_await admin::alter_scram_credentials(call.client(), std::move(options)));
+
+  // KRaft controllers accept only one credential of a user in a request.
+  std::map<std::string, admin::AlterScramOptions> requests;
+  for (const sasl::ScramMechanism mechanism : sasl::kScramMechanisms) {
+    const std::string key(sasl::scram_name(mechanism));
+    const bool exists = stored.contains(key), is_chosen = key == chosen_key;
+    if (remove && chosen && !is_chosen) continue;
+    const auto planned = remove ? std::optional("absent") : is_chosen ? std::optional("set") : std::nullopt;
+    KZ_CO_RETURN_IF_ERROR(call.based_on("the " + key + " password", exists ? "set" : "absent", planned));
+    if (!exists && (remove || !is_chosen)) continue;
+    admin::AlterScramOptions& request = requests[key] = {user};
+    ShellCommand command = call.cluster->command("configs").word("--alter").option("--user", user);
+    std::optional<std::string> before, after;
+    if (exists) before = fmt::format("iterations={}", stored[key]);
+    if (remove) {
+      request.remove.push_back(mechanism);
+      command.option("--delete-config", key);
+    } else {
+      const auto iterations =
+          is_chosen ? static_cast<int32_t>(chosen_iterations.value_or(sasl::kScramIterationsMin)) : stored[key];
+      request.set.push_back({mechanism, iterations, password, server::random_bytes(kNewSaltBytes)});
+      after = fmt::format("a new password, iterations={}", iterations);
+      command.quoted_option("--add-config",
+                            shell_quote_for_display(fmt::format("{}=[iterations={},password=", key, iterations)) +
+                                secret_variable("password") + "']'");
+    }
+    call.change.add(key, before, after);
+    call.change.add_command(command);
+  }
+  if (requests.empty() && call.basis.empty())
+    co_return api_failure(ApiErrc::kNotFound, "User " + user + " has no " + chosen_key + " password");
+  if (call.dry_run) co_return call.change_result();
+  std::string progress;
+  for (auto& request : requests) {
+    const auto altered = co_await admin::alter_scram_credentials(call.client(), std::move(request.second));
+    if (!altered) {
+      ApiError error = altered.error();
+      error.message += progress;
+      co_return std::unexpected(std::move(error));
+    }
+    progress = " (only the " + request.first + " password was changed)";
+  }
   co_return call.change_result();
 }
 
@@ -153,6 +188,12 @@ admin::QuotaEntity read_quota_entity(Input& body, ShellCommand& command) {
 
 std::string quota_text(double value) {
   return value == std::floor(value) ? fmt::format("{:.0f}", value) : fmt::format("{}", value);
+}
+
+const char* quota_unit(std::string_view key) {
+  if (key == "request_percentage") return "percent of one thread's time";
+  if (key == "controller_mutation_rate") return "partitions per second";
+  return key == "connection_creation_rate" ? "connections per second" : "bytes per second";
 }
 
 }  // namespace
@@ -191,9 +232,9 @@ Response get_users(Call& call) {
   co_return page.result(rows);
 }
 
-Response set_user(Call& call) { return change_credential(call, false); }
+Response set_user(Call& call) { return change_credentials(call, false); }
 
-Response delete_user(Call& call) { return change_credential(call, true); }
+Response delete_user(Call& call) { return change_credentials(call, true); }
 
 Response get_quotas(Call& call) {
   const Page page(call.query);
@@ -222,22 +263,29 @@ Response get_quotas(Call& call) {
 Response change_quotas(Call& call) {
   ShellCommand command = call.cluster->command("configs").word("--alter");
   const admin::QuotaChange change{read_quota_entity(call.body, command), call.body.number_map("set"),
-                                  call.body.texts("delete")};
+                                  call.body.texts("delete"), !call.basis.empty()};
   call.body.require(!change.set.empty() || !change.remove.empty(), "set or delete", "is required");
   KZ_CO_RETURN_IF_ERROR(co_await call.connect());
-  call.change.summary = "Change the quotas of";
-  for (const admin::QuotaEntityPart& part : change.entity)
-    call.change.summary += " " + part.type + " " + part.name.value_or(kDefaultEntity);
+  const std::string entity = join(change.entity, " ", [](const admin::QuotaEntityPart& part) {
+    return part.type + " " + part.name.value_or(kDefaultEntity);
+  });
+  call.change.summary = "Change the quotas of " + entity;
   call.needs(AclOperation::kAlterConfigs, ResourceType::kCluster);  // AlterConfigs implies DescribeConfigs
   KZ_CO_TRY(auto plan, co_await admin::plan_quota_change(call.client(), change));
   std::map<std::string, std::optional<std::string>> current;
   for (const admin::QuotaValue& quota : plan.current) current[quota.key] = quota_text(quota.value);
   std::vector<std::string> assignments;
+  std::map<std::string, std::optional<std::string>> wanted;
   for (const auto& entry : change.set) {
-    call.change.add(entry.first, current[entry.first], quota_text(entry.second));
+    wanted[entry.first] = quota_text(entry.second);
     assignments.push_back(entry.first + "=" + quota_text(entry.second));
   }
-  for (const std::string& key : change.remove) call.change.add(key, current[key], std::nullopt);
+  for (const std::string& key : change.remove) wanted[key] = std::nullopt;
+  for (const auto& entry : wanted) {
+    const std::optional<std::string>& before = current[entry.first];
+    call.change.add(fmt::format("{} of {}, in {}", entry.first, entity, quota_unit(entry.first)), before, entry.second);
+    KZ_CO_RETURN_IF_ERROR(call.based_on(entry.first, before.value_or("not set"), entry.second.value_or("not set")));
+  }
   if (!assignments.empty()) command.option("--add-config", join(assignments, ","));
   if (!change.remove.empty()) command.option("--delete-config", join(change.remove, ","));
   call.change.add_command(command);

@@ -10,6 +10,7 @@
 #include "core/admin/records.h"
 #include "core/base/saturating_add.h"
 #include "core/config/config_table.h"
+#include "core/text/copy_mistakes.h"
 #include "core/text/escape.h"
 #include "core/text/join.h"
 #include "core/text/number.h"
@@ -108,8 +109,22 @@ ShellCommand config_command(const Cluster& cluster, const ConfigResource& resour
   return list.empty() ? command : ShellCommand(command.text() + " &&\n" + second.text());
 }
 
-void describe_config_change(const ConfigResource& resource, const admin::ConfigChangePlan& plan, const std::string& key,
-                            const std::optional<std::string>& value, Change& change) {
+// A broker stores any key, because it might belong to a plugin.
+ApiResult<void> check_config_key(const ConfigResource& resource, const std::string& key, Change& change) {
+  if (resource.definition(key) != nullptr) return {};
+  std::vector<std::string> names;
+  for (const auto& known : resource.is_topic ? config::topic_config_keys() : config::broker_config_keys())
+    names.emplace_back(known.name);
+  const std::string_view base = config::listener_config_base(key);
+  if (const std::string meant = similar_key(base.empty() ? key : base, names); !meant.empty())
+    return api_failure(ApiErrc::kInvalidRequest, "There is no key " + key, "did you mean " + meant + "?");
+  if (!resource.is_topic)
+    change.warnings.push_back("kz does not know " + key + ". Only a plugin can use it, and its value stays hidden.");
+  return {};
+}
+
+ApiResult<void> describe_config_change(const ConfigResource& resource, const admin::ConfigChangePlan& plan,
+                                       const std::string& key, const std::optional<std::string>& value, Call& call) {
   const auto lookup = [&key](const auto& values) {
     return values.contains(key) ? std::optional(values.at(key)) : std::nullopt;
   };
@@ -119,14 +134,9 @@ void describe_config_change(const ConfigResource& resource, const admin::ConfigC
     if (dynamic) return admin::readable_config_value(key, *dynamic);
     return inherited ? std::optional(admin::readable_config_value(key, *inherited) + ", the default") : std::nullopt;
   };
-  change.add(key, shown(own), shown(value));
-  if (!value && !inherited) {
-    if (key.contains("retention.") || key.ends_with("cleanup.policy"))
-      change.warnings.push_back("The default of " + key +
-                                " applies again, and may delete records that are kept today.");
-  } else if (auto warning = admin::data_loss_warning(key, own ? own : inherited, value ? *value : *inherited)) {
-    change.warnings.push_back(std::move(*warning));
-  }
+  call.change.add(key, shown(own), shown(value));
+  const std::string unset = "not set";
+  return call.based_on(key, own || value ? shown(own).value_or(unset) : unset, value ? *shown(value) : unset);
 }
 
 // Says nothing if the offsets cannot be fetched quickly.
@@ -176,8 +186,8 @@ Response get_config(Call& call) {
 
 Response change_config(Call& call) {
   const ConfigResource resource(call);
-  admin::ConfigChangeOptions options{resource.type, resource.name, call.body.text_map("set"),
-                                     call.body.texts("delete")};
+  admin::ConfigChangeOptions options{resource.type, resource.name, call.body.text_map("set"), call.body.texts("delete"),
+                                     !call.basis.empty()};
   for (auto& entry : options.set) entry.second = plain_config_value(entry.first, entry.second);
   call.body.require(!options.set.empty() || !options.remove.empty(), "set or delete", "is required");
   KZ_CO_RETURN_IF_ERROR(co_await call.connect());
@@ -187,7 +197,10 @@ Response change_config(Call& call) {
       (resource.name.empty() ? "all brokers" : (resource.is_topic ? "topic " : "broker ") + resource.name);
   resource.state_need(call, kafka::AclOperation::kDescribeConfigs);
   KZ_CO_TRY(auto plan, co_await admin::plan_config_change(call.client(), options));
-  for (const auto& entry : plan.changes) describe_config_change(resource, plan, entry.first, entry.second, call.change);
+  for (const auto& entry : plan.changes)
+    KZ_CO_RETURN_IF_ERROR(describe_config_change(resource, plan, entry.first, entry.second, call));
+  call.change.warnings = admin::data_loss_warnings(plan);
+  for (const auto& entry : options.set) KZ_CO_RETURN_IF_ERROR(check_config_key(resource, entry.first, call.change));
   const auto retention = options.set.find("retention.ms");
   if (call.dry_run && resource.is_topic && retention != options.set.end() && !call.change.warnings.empty()) {
     co_await warn_of_expiring_records(call, parse_integer<int64_t>(retention->second).value_or(-1));

@@ -273,7 +273,23 @@ Response delete_topics(Call& call) {
   call.change.summary = "Delete " + name_or_count(names, "topic");
   const std::string resource = names.size() == 1 ? names[0] : "*";
   call.needs(AclOperation::kDescribe, ResourceType::kTopic, resource);
-  KZ_CO_TRY(const auto topics, co_await admin::describe_topics(call.client(), names));
+  std::set<std::string> wanted(names.begin(), names.end());
+  KZ_CO_TRY(auto topics, co_await admin::find_topics(call.client(), std::move(wanted)));
+  std::vector<std::string> gone;
+  for (const TopicEntry& topic : topics) {
+    const kafka::ErrorCode error = topic.second.error;
+    if (error == kafka::ErrorCode::kUnknownTopicOrPartition) {
+      gone.push_back(topic.first);
+    } else if (error != kafka::ErrorCode::kNone) {
+      co_return std::unexpected(admin::AdminError::of(error));
+    } else {
+      KZ_CO_RETURN_IF_ERROR(call.based_on("the id of topic " + topic.first, topic.second.id.to_string()));
+    }
+  }
+  for (const std::string& name : gone) topics.erase(name);
+  const std::string gone_text = "Already deleted, or never created: " + join(gone, ", ");
+  if (topics.empty() && call.basis.empty()) co_return api_failure(ApiErrc::kNotFound, gone_text);
+  if (topics.empty()) co_return call.change_result();  // a repeated Apply
   TopicUsage usage = co_await fetch_usage(call.cluster->quick(), call.dry_run ? topics : admin::Topics());
   for (const TopicEntry& topic : topics) {
     if (topic.second.internal)
@@ -281,7 +297,9 @@ Response delete_topics(Call& call) {
     call.change.add(topic.first, topic_contents_text(topic, usage), std::nullopt);
   }
   call.change.warnings.emplace_back("The records cannot be recovered.");
-  call.change.add_command(call.cluster->command("topics").word("--delete").option("--topic", topic_pattern(names)));
+  if (!gone.empty()) call.change.warnings.push_back(gone_text);
+  call.change.add_command(
+      call.cluster->command("topics").word("--delete").option("--topic", topic_pattern(admin::topic_names(topics))));
   if (call.dry_run) {
     co_await warn_of_groups(call, names);
     co_return call.change_result();
@@ -324,18 +342,26 @@ Response delete_records(Call& call) {
   KZ_CO_RETURN_IF_ERROR(co_await call.connect());
   call.change.summary = "Delete records of topic " + call.topic;
   KZ_CO_RETURN_IF_ERROR(co_await admin::validate_delete_records(call.client(), offsets));
+  KZ_CO_TRY(auto topics, co_await describe_route_topic(call));
+  KZ_CO_RETURN_IF_ERROR(call.based_on("the id of topic " + call.topic, topics[call.topic].id.to_string()));
   admin::ListOffsetsOptions lookup;
-  lookup.timestamp = admin::offset_spec::kEarliest;
   for (const auto& entry : offsets) lookup.partitions.push_back(entry.first);
+  const auto ends = co_await admin::list_offsets(call.client(), lookup);
+  lookup.timestamp = admin::offset_spec::kEarliest;
   const auto starts = co_await admin::list_offsets(call.client(), std::move(lookup));
-  json::array listed;
-  for (const auto& entry : offsets) {
+  json::array listed, planned;
+  for (auto& entry : offsets) {
+    if (entry.second < 0) {
+      KZ_CO_TRY(entry.second, admin::AdminResult<int64_t>(ends.at(entry.first)));
+    }
+    planned.push_back(json::object{{"partition", entry.first.partition}, {"offset", entry.second}});
     const int64_t start = known_offset(starts, entry.first).value_or(0);
     call.change.add("start offset of " + entry.first.text(), std::to_string(start),
-                    entry.second < 0 ? "the end" : std::to_string(std::max(start, entry.second)));
+                    std::to_string(std::max(start, entry.second)));
     listed.push_back(
         json::object{{"topic", call.topic}, {"partition", entry.first.partition}, {"offset", entry.second}});
   }
+  call.change.apply["offsets"] = std::move(planned);
   call.change.warnings.emplace_back("The records cannot be recovered.");
   call.change.add_command(
       call.cluster->command("delete-records")

@@ -19,7 +19,9 @@ using Op = client::ZkClient::Op;
 
 // ZooKeeper closes the connection after a request above jute.maxbuffer, which is 1 MB by default.
 constexpr size_t kZnodeDataBytesMax = 1'000'000;
-constexpr size_t kDeletedZnodesMax = 10'000, kDeletesPerRequest = 25;
+constexpr size_t kDeletedZnodesMax = 10'000;
+// A deletion is atomic if it fits one request. Each operation takes this much in addition to its path.
+constexpr size_t kDeleteRequestBytesMax = 900'000, kDeleteOverheadBytes = 20;
 
 std::string read_path(Input& input) {
   std::string path = input.text("path");
@@ -43,10 +45,20 @@ Task<ApiResult<std::shared_ptr<client::ZkClient>>> connect_to_zookeeper(Call& ca
   co_return co_await call.cluster->zookeeper();
 }
 
-ApiResult<void> check_not_secret(const client::ZkClient& zookeeper, const std::string& path) {
-  if (!admin::znode_holds_secrets(zookeeper.full(path))) return {};
-  return api_failure(ApiErrc::kForbidden, path + " holds credentials and cannot be edited here",
-                     "change users and broker configurations on their own pages");
+Task<void> warn_of_metadata(Call& call, client::ZkClient& zookeeper, std::vector<std::string> paths) {
+  if (!co_await admin::znodes_hold_metadata(zookeeper, std::move(paths))) co_return;
+  call.change.warnings.emplace_back(
+      "This is Kafka's own metadata. Changing it can make topics, ACLs or the whole cluster unusable.");
+}
+
+Task<ApiResult<void>> check_editable(Call& call, client::ZkClient& zookeeper, std::string path) {
+  if (co_await admin::znode_holds_secrets(zookeeper, path)) {
+    co_return api_failure(ApiErrc::kForbidden, path + " holds credentials and cannot be edited here",
+                          "change users and broker configurations on their own pages");
+  }
+  std::vector<std::string> paths(1, path);
+  co_await warn_of_metadata(call, zookeeper, std::move(paths));
+  co_return ApiResult<void>();
 }
 
 std::string parent_of(const std::string& path) { return std::string(zk::shown(zk::parent_path(path))); }
@@ -77,20 +89,26 @@ std::unexpected<admin::ZnodeError> znode_error(zk::KeeperCode code, const std::s
   return std::unexpected(admin::ZnodeError{code, path});
 }
 
-Task<admin::ZnodeResult<zk::Stat>> stat_readable_znode(client::ZkClient& zookeeper, std::string path) {
-  std::vector<std::string> paths(1, path);
-  KZ_CO_TRY(const auto found, co_await admin::stat_znodes(zookeeper, std::move(paths)));
-  if (found.empty()) co_return znode_error(zk::KeeperCode::kNoNode, path);
-  co_return found[0].stat;
-}
-
-// Under any chroot.
-bool is_kafka_metadata(const std::string& path) {
-  constexpr const char* kRoots[] = {"/brokers/ids/",        "/brokers/topics/",          "/brokers/seqid/",
-                                    "/cluster/id/",         "/config/brokers/",          "/config/topics/",
-                                    "/config/users/",       "/controller_epoch/",        "/kafka-acl/",
-                                    "/kafka-acl-extended/", "/latest_producer_id_block/"};
-  return std::ranges::any_of(kRoots, [directory = path + "/"](const char* root) { return directory.contains(root); });
+// Deletes children before their parents, and only the versions that were listed.
+Task<ApiResult<void>> delete_subtree(Call& call, client::ZkClient& zookeeper, std::vector<admin::ZnodeStat> nodes) {
+  for (const size_t total = nodes.size(); !nodes.empty();) {
+    const size_t done = total - nodes.size();
+    std::vector<Op> operations;
+    for (size_t bytes = 0; !nodes.empty(); nodes.pop_back()) {
+      bytes += zookeeper.full(nodes.back().path).size() + kDeleteOverheadBytes;
+      if (bytes > kDeleteRequestBytesMax && !operations.empty()) break;
+      operations.push_back(Op::remove(nodes.back().path, nodes.back().stat->version));
+    }
+    const auto deleted = co_await admin::change_znodes(zookeeper, std::move(operations));
+    if (deleted) continue;
+    call.needs_on_znode("DELETE", parent_of(deleted.error().path));
+    ApiError error = deleted.error();
+    // Without a response, the last request may have been applied too.
+    const char* bound = error.code == ApiErrc::kClusterUnreachable ? "At least " : "";
+    error.message += fmt::format(". {}{} of the {} znodes were deleted.", bound, done, total);
+    co_return std::unexpected(std::move(error));
+  }
+  co_return ApiResult<void>();
 }
 
 }  // namespace
@@ -115,10 +133,17 @@ Response get_znode_children(Call& call) {
   call.needs_on_znode("READ", path);
   KZ_CO_TRY(auto names, co_await admin::list_znode_children(*zookeeper, path));
   std::erase_if(names, [&page](const std::string& name) { return !page.matches(name); });
+  std::ranges::stable_partition(names, [&page](const std::string& name) { return page.is_filter(name); });
   std::vector<std::string> paths;
   for (const std::string& name : page.slice(names)) paths.push_back(admin::child_path(path, name));
   KZ_CO_TRY(const auto stats, co_await admin::stat_znodes(*zookeeper, std::move(paths)));
-  co_return Page::result(names.size(), json::value_from(stats).as_array());
+  json::array readable, unreadable;
+  for (const admin::ZnodeStat& node : stats) {
+    node.stat ? readable.push_back(json::value_from(node)) : unreadable.push_back(json::value(node.path));
+  }
+  json::value out = Page::result(names.size(), std::move(readable));
+  out.get_object()["unreadable"] = std::move(unreadable);
+  co_return std::move(out);
 }
 
 Response get_znode(Call& call) {
@@ -127,7 +152,7 @@ Response get_znode(Call& call) {
   call.needs_on_znode("READ", path);
   KZ_CO_TRY(auto node, co_await admin::get_znode(*zookeeper, path, false));
   const auto acl = co_await admin::get_znode_acl(*zookeeper, path);
-  const bool secret = admin::znode_holds_secrets(zookeeper->full(path));
+  const bool secret = co_await admin::znode_holds_secrets(*zookeeper, path);
   if (secret) node.data.reset();
   const bool binary = node.data && valid_utf8(*node.data) != *node.data;
   if (binary) node.data = to_base64(*node.data);
@@ -143,10 +168,13 @@ Response create_znode(Call& call) {
   const std::string path = read_path(call.body), data = read_znode_data(call.body, false);
   KZ_CO_TRY(const auto zookeeper, co_await connect_to_zookeeper(call));
   call.change.summary = "Create znode " + path;
-  KZ_CO_RETURN_IF_ERROR(check_not_secret(*zookeeper, path));
-  KZ_CO_RETURN_IF_ERROR(co_await stat_readable_znode(*zookeeper, parent_of(path)));
-  const auto existing = co_await stat_readable_znode(*zookeeper, path);
+  KZ_CO_RETURN_IF_ERROR(co_await check_editable(call, *zookeeper, path));
+  const auto parent = co_await admin::stat_znode(*zookeeper, parent_of(path), false);
+  if (admin::znode_code(parent) == zk::KeeperCode::kNoNode) co_return std::unexpected(parent.error());
+  const auto existing = co_await admin::get_znode(*zookeeper, path, false);
+  if (existing && existing->data == data && !call.basis.empty()) co_return call.change_result();  // a repeated Apply
   if (existing) co_return znode_error(zk::KeeperCode::kNodeExists, path);
+  KZ_CO_RETURN_IF_ERROR(call.based_on("znode " + path, "absent"));
   // With a login, the znode is protected as the brokers protect theirs.
   const zk::AclList acl = broker::znode_acl(path, call.cluster->settings.zookeeper.sasl.has_value());
   const std::string acl_text = join(acl, ",", [](const zk::Acl& entry) {
@@ -164,12 +192,19 @@ Response create_znode(Call& call) {
 Response set_znode(Call& call) {
   const std::string path = read_path(call.body), data = read_znode_data(call.body, true);
   const int32_t version = call.body.id("version");
+  const auto read_mzxid = call.body.maybe_text("mzxid");
   KZ_CO_TRY(const auto zookeeper, co_await connect_to_zookeeper(call));
   call.change.summary = "Set the data of znode " + path;
-  KZ_CO_RETURN_IF_ERROR(check_not_secret(*zookeeper, path));
-  KZ_CO_TRY(const zk::Stat stat, co_await stat_readable_znode(*zookeeper, path));
-  if (stat.version != version) co_return znode_error(zk::KeeperCode::kBadVersion, path);
-  call.change.add(path, size_text(static_cast<size_t>(stat.data_length)), size_text(data.size()));
+  KZ_CO_RETURN_IF_ERROR(co_await check_editable(call, *zookeeper, path));
+  call.needs_on_znode("READ", path);
+  KZ_CO_TRY(const auto node, co_await admin::get_znode(*zookeeper, path, false));
+  // The version alone does not tell a znode from one that was deleted and created again.
+  const std::string mzxid = fmt::format("{:#x}", node.stat.mzxid);
+  const bool outdated = read_mzxid.value_or(mzxid) != mzxid;
+  if (outdated && node.data == data && !call.dry_run) co_return call.change_result();  // a repeated Apply
+  if (outdated || node.stat.version != version) co_return znode_error(zk::KeeperCode::kBadVersion, path);
+  call.change.apply["mzxid"] = mzxid;
+  call.change.add(path, size_text(static_cast<size_t>(node.stat.data_length)), size_text(data.size()));
   ShellCommand command = call.cluster->zookeeper_command().word("set").option("-v", std::to_string(version)).word(path);
   if (add_data_word(command, data)) call.change.add_command(command);
   call.needs_on_znode("WRITE", path);
@@ -186,37 +221,31 @@ Response delete_znode(Call& call) {
   call.change.summary = "Delete znode " + path;
   if (path == "/" || zk::special_path(zookeeper->full(path)))
     co_return api_failure(ApiErrc::kInvalidRequest, path + " cannot be deleted");
-  KZ_CO_TRY(const zk::Stat stat, co_await stat_readable_znode(*zookeeper, path));
-  if (version >= 0 && stat.version != version) co_return znode_error(zk::KeeperCode::kBadVersion, path);
-  if (!recursive && stat.num_children > 0) co_return znode_error(zk::KeeperCode::kNotEmpty, path);
-  std::vector<std::string> paths(1, path);
-  if (recursive) {
-    call.needs_on_znode("READ", path);
-    KZ_CO_TRY(paths, co_await admin::list_znode_subtree(*zookeeper, path, kDeletedZnodesMax));
-  }
-  if (paths.size() > kDeletedZnodesMax) {
+  call.needs_on_znode("READ", path);
+  auto listed = co_await admin::list_znode_subtree(*zookeeper, path, recursive ? kDeletedZnodesMax : 1);
+  if (admin::znode_code(listed) == zk::KeeperCode::kNoNode && !call.basis.empty())
+    co_return call.change_result();  // a repeated Apply
+  KZ_CO_TRY(auto nodes, std::move(listed));
+  if (version >= 0 && nodes[0].stat->version != version) co_return znode_error(zk::KeeperCode::kBadVersion, path);
+  if (!recursive && nodes.size() > 1) co_return znode_error(zk::KeeperCode::kNotEmpty, path);
+  if (nodes.size() > kDeletedZnodesMax) {
     co_return api_failure(ApiErrc::kInvalidRequest,
                           fmt::format("{} has more than {} descendants", path, kDeletedZnodesMax),
                           "use `kz zk-cli deleteall`");
   }
-  if (paths.size() > 1) call.change.summary += fmt::format(" and its {} descendant(s)", paths.size() - 1);
-  for (const std::string& each : paths) call.change.add(each, "a znode", std::nullopt);
-  if (std::ranges::any_of(paths, is_kafka_metadata)) {
-    call.change.warnings.emplace_back(
-        "This is Kafka's own metadata. Without it, topics, ACLs or the whole cluster can become unusable.");
+  KZ_CO_RETURN_IF_ERROR(call.based_on(path, admin::subtree_state(nodes)));
+  if (nodes.size() > 1) call.change.summary += fmt::format(" and its {} descendant(s)", nodes.size() - 1);
+  std::vector<std::string> paths;
+  for (const admin::ZnodeStat& node : nodes) {
+    call.needs_on_znode("READ", node.path);
+    if (!node.stat) co_return znode_error(zk::KeeperCode::kNoAuth, node.path);
+    call.change.add(paths.emplace_back(node.path), "a znode", std::nullopt);
   }
+  co_await warn_of_metadata(call, *zookeeper, std::move(paths));
   ShellCommand command = call.cluster->zookeeper_command().word(recursive ? "deleteall" : "delete");
   if (!recursive && version >= 0) command.option("-v", std::to_string(version));
   call.change.add_command(command.word(path));
-  while (!call.dry_run && !paths.empty()) {
-    std::vector<Op> operations;
-    for (; !paths.empty() && operations.size() < kDeletesPerRequest; paths.pop_back())
-      operations.push_back(Op::remove(paths.back(), paths.size() == 1 ? version : -1));
-    const auto deleted = co_await admin::change_znodes(*zookeeper, std::move(operations));
-    if (deleted) continue;
-    call.needs_on_znode("DELETE", parent_of(deleted.error().path));
-    co_return std::unexpected(deleted.error());
-  }
+  if (!call.dry_run) KZ_CO_RETURN_IF_ERROR(co_await delete_subtree(call, *zookeeper, std::move(nodes)));
   co_return call.change_result();
 }
 

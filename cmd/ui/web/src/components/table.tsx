@@ -66,6 +66,34 @@ interface Props<T> {
   remote?: { total: number; paging: Paging };
 }
 
+/** The position in a list and the buttons that move it. It shows nothing if the list has one page. */
+export function Pager({
+  page,
+  pageSize,
+  total,
+  setPage,
+}: Pick<Paging, "page" | "setPage"> & { pageSize: number; total: number }) {
+  if (total <= pageSize && page === 0) return null;
+  const last = Math.min((page + 1) * pageSize, total);
+  return (
+    <div class="pager">
+      <span class="grow">
+        {t("{first}–{last} of {total}", {
+          first: formatCount(Math.min(page * pageSize + 1, last)),
+          last: formatCount(last),
+          total: formatCount(total),
+        })}
+      </span>
+      <Button small icon="left" disabled={page === 0} onClick={() => setPage(page - 1)}>
+        {t("Previous")}
+      </Button>
+      <Button small icon="right" disabled={last === total} onClick={() => setPage(page + 1)}>
+        {t("Next")}
+      </Button>
+    </div>
+  );
+}
+
 const orderName = <T,>(column: Column<T>) => column.remoteSort ?? column.title;
 const classOf = <T,>(column: Column<T>) => `${column.class ?? ""} ${column.secondary ? "secondary" : ""}`;
 const collator = new Intl.Collator("en", { numeric: true });
@@ -190,23 +218,7 @@ export function Table<T>({
           <tbody>{visible.map(body)}</tbody>
         </table>
       </div>
-      {lastPage > 0 && (
-        <div class="pager">
-          <span class="grow">
-            {t("{first}–{last} of {total}", {
-              first: formatCount(page * pageSize + 1),
-              last: formatCount(page * pageSize + visible.length),
-              total: formatCount(total),
-            })}
-          </span>
-          <Button small icon="left" disabled={page === 0} onClick={() => setPage(page - 1)}>
-            {t("Previous")}
-          </Button>
-          <Button small icon="right" disabled={page === lastPage} onClick={() => setPage(page + 1)}>
-            {t("Next")}
-          </Button>
-        </div>
-      )}
+      <Pager page={page} pageSize={pageSize} total={total} setPage={setPage} />
     </>
   );
 }

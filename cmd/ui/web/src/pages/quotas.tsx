@@ -20,6 +20,21 @@ const QUOTAS = ["producer_byte_rate", "consumer_byte_rate", "request_percentage"
 
 const entityOf = ({ user, client_id, ip }: Quota) => ({ user, client_id, ip });
 
+const entityName = ({ user, client_id, ip }: Quota) =>
+  [
+    user && t("user {name}", { name: user }),
+    client_id && t("client {name}", { name: client_id }),
+    ip && t("IP address {name}", { name: ip }),
+  ]
+    .filter(Boolean)
+    .join(", ");
+
+function unitOf(key: string) {
+  if (key === "request_percentage") return t("Percent of one thread's time");
+  if (key === "controller_mutation_rate") return t("Partitions created or deleted per second");
+  return key === IP_QUOTA ? t("Connections per second") : t("Bytes per second");
+}
+
 function SetQuota({ existing }: { existing?: Quota }) {
   const [form, bind] = useForm({
     key: existing?.key ?? "producer_byte_rate",
@@ -36,12 +51,12 @@ function SetQuota({ existing }: { existing?: Quota }) {
       : { user: form.user || null, client_id: form.client || null };
   return (
     <ChangeDialog
-      title={t("Set quota")}
+      title={existing ? t("Edit the quota of {name}", { name: entityName(existing) }) : t("Set quota")}
       request={() => change("/quotas", {}, { ...entity, set: { [form.key]: Number(form.value) } })}
     >
       <div class="columns">
         <SelectField label={t("Quota")} options={existing ? [existing.key] : QUOTAS} {...bind("key")} />
-        <TextField label={t("Limit")} required pattern="\d+(\.\d+)?" {...bind("value")} />
+        <TextField label={t("Limit")} hint={unitOf(form.key)} required pattern="\d+(\.\d+)?" {...bind("value")} />
       </div>
       {!existing && (
         <>
@@ -60,9 +75,13 @@ function SetQuota({ existing }: { existing?: Quota }) {
 }
 
 const deleteQuota = (quota: Quota) =>
-  confirmChange(t("Delete quota"), change("/quotas", {}, { ...entityOf(quota), delete: [quota.key] }), {
-    destructive: true,
-  });
+  confirmChange(
+    t("Delete the quota of {name}", { name: entityName(quota) }),
+    change("/quotas", {}, { ...entityOf(quota), delete: [quota.key] }),
+    {
+      destructive: true,
+    },
+  );
 
 export function QuotasPage() {
   const { search, filter, paging, parameters } = useList();

@@ -27,7 +27,7 @@ function SetPassword({ existing }: { existing?: Credential }) {
   return (
     <ChangeDialog
       title={existing ? t("Change the password of {name}", { name: existing.user }) : t("Create user")}
-      request={() => change("/users", {}, { ...form, iterations: optionalNumber(form.iterations) })}
+      request={() => change("/users", {}, { ...form, create: !existing, iterations: optionalNumber(form.iterations) })}
     >
       {!existing && <TextField label={t("User")} required {...bind("user")} />}
       <TextField label={t("Password")} required type="password" autocomplete="new-password" {...bind("password")} />
@@ -39,10 +39,8 @@ function SetPassword({ existing }: { existing?: Credential }) {
   );
 }
 
-const deleteUser = ({ user, key }: Credential) =>
-  confirmChange(t("Delete {name}", { name: user }), change("/delete-user", {}, { user, mechanism: key as Mechanism }), {
-    destructive: true,
-  });
+const deleteUser = ({ user }: Credential) =>
+  confirmChange(t("Delete {name}", { name: user }), change("/delete-user", {}, { user }), { destructive: true });
 
 export function UsersPage() {
   const { search, filter, paging, parameters } = useList();

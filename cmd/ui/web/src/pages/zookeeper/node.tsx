@@ -1,3 +1,4 @@
+import { useState } from "preact/hooks";
 import { change } from "../../api/client";
 import { useQuery } from "../../api/query";
 import { can } from "../../api/session";
@@ -42,22 +43,32 @@ function CreateZnode({ parent }: { parent: string }) {
 }
 
 function EditZnode({ node }: { node: Znode }) {
-  const { path, version } = node.stat;
+  // The change fails unless the znode is still the one that the user has seen.
+  const [{ path, version, mzxid }, setSeen] = useState(node.stat);
   const [{ data }, bind] = useForm({ data: toDraft(dataOf(node) ?? fromText("")) });
+  const current = useQuery("/zookeeper/node", { path }).data;
   return (
     <ChangeDialog
       title={t("Edit {name}", { name: path })}
-      request={() => change("/zookeeper/set", {}, { path, version, ...encode(data) })}
+      request={() => change("/zookeeper/set", {}, { path, version, mzxid, ...encode(data) })}
     >
+      {current && current.stat.mzxid !== node.stat.mzxid && (
+        <PayloadViewer title={t("Data written by someone else")} bytes={dataOf(current)} fileName={baseName(path)} />
+      )}
+      {current && current.stat.mzxid !== mzxid && (
+        <Button icon="refresh" onClick={() => setSeen(current.stat)}>
+          {t("Reload and keep my draft")}
+        </Button>
+      )}
       <PayloadField label={t("Data")} rows={12} {...bind("data")} />
     </ChangeDialog>
   );
 }
 
-const deleteZnode = ({ path, version, num_children }: Schema<"Stat">) =>
+const deleteZnode = ({ path, num_children }: Schema<"Stat">) =>
   confirmChange(
     t("Delete {name}", { name: path }),
-    change("/zookeeper/delete", {}, { path, version, recursive: num_children > 0 }),
+    change("/zookeeper/delete", {}, { path, recursive: num_children > 0 }),
     {
       destructive: true,
       onApplied: () => navigate(znodeHref(parentPath(path))),

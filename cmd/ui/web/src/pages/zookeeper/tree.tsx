@@ -1,20 +1,24 @@
 import { useEffect, useState } from "preact/hooks";
+import { usePaging } from "../../api/list";
 import { useDebounced, useQuery } from "../../api/query";
 import { IconButton } from "../../components/button";
+import { Badge } from "../../components/display";
 import { SearchBox } from "../../components/form";
 import { FailureNotice } from "../../components/panel";
+import { Pager } from "../../components/table";
 import { t } from "../../i18n";
 import { formatCount } from "../../lib/format";
 import { baseName, childPath, znodeHref } from "./paths";
 
-const CHILDREN_MAX = 100;
+const CHILDREN_PER_PAGE = 100;
 
 function Children({ path, selected }: { path: string; selected: string }) {
   const [text, setText] = useState("");
   const filter = useDebounced(text);
+  const { page, setPage } = usePaging(filter);
   const { data, failure } = useQuery(
     "/zookeeper/children",
-    { path, filter, limit: CHILDREN_MAX },
+    { path, filter, offset: page * CHILDREN_PER_PAGE, limit: CHILDREN_PER_PAGE },
     { refreshMs: 15_000, keepPrevious: true },
   );
   if (failure) return <FailureNotice failure={failure} />;
@@ -24,10 +28,9 @@ function Children({ path, selected }: { path: string; selected: string }) {
         {t("Loading")}
       </p>
     );
-  const hidden = data.total - data.items.length;
   return (
     <ul>
-      {(hidden > 0 || text || filter) && (
+      {(data.total > CHILDREN_PER_PAGE || text || filter) && (
         <li>
           <SearchBox label={t("Filter children")} value={text} onChange={setText} />
         </li>
@@ -35,7 +38,17 @@ function Children({ path, selected }: { path: string; selected: string }) {
       {data.items.map((stat) => (
         <Branch key={stat.path} path={stat.path} childCount={stat.num_children} selected={selected} />
       ))}
-      {hidden > 0 && <li class="muted">{t("and {count} more", { count: formatCount(hidden) })}</li>}
+      {data.unreadable.map((child) => (
+        <li key={child} class="branch leaf">
+          <a class="grow truncate" href={znodeHref(child)} title={child}>
+            {baseName(child)}
+          </a>
+          <Badge tone="warn">{t("No access")}</Badge>
+        </li>
+      ))}
+      <li>
+        <Pager page={page} pageSize={CHILDREN_PER_PAGE} total={data.total} setPage={setPage} />
+      </li>
     </ul>
   );
 }
