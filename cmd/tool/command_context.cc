@@ -16,21 +16,18 @@ void CommandContext::print_notice(std::string_view line) {
   Output(STDERR_FILENO).line(line);
 }
 
-std::optional<int> CommandContext::confirm(const std::string& action) {
-  if (options.has("dry-run")) {
-    print_notice("Would " + action + ".");
-    return 0;
-  }
-  if (!invocation.by_own_name() || options.has("yes") || isatty(STDIN_FILENO) == 0 || isatty(STDERR_FILENO) == 0)
-    return std::nullopt;
+std::optional<int> CommandContext::confirm(const std::string& action, const std::vector<std::string>& warnings) {
+  const bool dry_run = options.has("dry-run");
+  if (!dry_run && !asks()) return std::nullopt;
   out.flush();
-  print_target();
-  const std::string question = upper(action.substr(0, 1)) + action.substr(1);
-  std::fprintf(stderr, "%s? [y/N] ", question.c_str());
-  std::string reply;
-  if (std::getline(std::cin, reply) && is_affirmative(reply)) return std::nullopt;
-  return 1;
+  if (!dry_run) print_target();
+  for (const std::string& warning : warnings) std::fprintf(stderr, "%s\n", warning.c_str());
+  if (!dry_run) return ask_to(action) ? std::nullopt : std::optional(1);
+  print_notice("Would " + action + ".");
+  return 0;
 }
+
+bool CommandContext::asks() const { return invocation.by_own_name() && !options.has("yes") && can_ask(); }
 
 void CommandContext::print_target() {
   if (!invocation.by_own_name()) return;
@@ -43,6 +40,14 @@ void CommandContext::print_target() {
 }
 
 bool CommandContext::strict() const { return format != Format::kClassic || strict_exit(invocation); }
+
+bool can_ask() { return isatty(STDIN_FILENO) == 1 && isatty(STDERR_FILENO) == 1; }
+
+bool ask_to(const std::string& action) {
+  std::fprintf(stderr, "%s? [y/N] ", (upper(action.substr(0, 1)) + action.substr(1)).c_str());
+  std::string reply;
+  return std::getline(std::cin, reply) && is_affirmative(reply);
+}
 
 bool is_affirmative(std::string_view reply) { return lower(reply) == "y" || lower(reply) == "yes"; }
 

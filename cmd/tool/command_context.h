@@ -3,6 +3,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "cmd/cli/command.h"
 #include "cmd/terminal/output.h"
@@ -20,8 +21,10 @@ struct CommandContext {
 
   // Call before a destructive action, such as "delete 3 topics: a, b, c". With --dry-run, prints the action. Run as `kz
   // COMMAND` on a terminal without --yes, asks for confirmation. Returns the exit status if the tool must stop, or
-  // nullopt to proceed.
-  std::optional<int> confirm(const std::string& action);
+  // nullopt to proceed. The warnings precede the action or the question.
+  std::optional<int> confirm(const std::string& action, const std::vector<std::string>& warnings = {});
+  // Whether confirm() asks, unless this is a dry run.
+  bool asks() const;
   // Prints the context and the cluster that a question is about. Does nothing under Apache's script names.
   void print_target();
   // Like strict_exit(), and also true with --output.
@@ -29,6 +32,11 @@ struct CommandContext {
   // Prints an informational line. With --output it goes to standard error, to keep standard output machine-readable.
   void print_notice(std::string_view line);
 };
+
+// Whether a person can read and answer a question.
+bool can_ask();
+// Asks whether to carry out an action, such as "delete topic a", and waits for the reply.
+bool ask_to(const std::string& action);
 
 // Whether the reply to a confirmation prompt is "y" or "yes", in any case.
 bool is_affirmative(std::string_view reply);

@@ -61,12 +61,12 @@ std::expected<int, ToolError> configs_steps(Tool& tool, const ConfigRequest& r) 
   for (const auto& [key, value] : r.add) keys.push_back(key);
   if (!done && r.type() == "topics" && done.error().hint.empty()) {
     done.error().hint = misspelled_key_hint(keys, config::topic_config_keys());
-  } else if (done && r.type() == "brokers" && !r.add.empty()) {
+  } else if (done == 0 && r.type() == "brokers" && !r.add.empty()) {
     // A broker stores any key, because it might belong to a plugin.
     const std::string suggestion = misspelled_key_hint(keys, config::broker_config_keys());
     if (!suggestion.empty()) hint("kz does not know one of the keys; " + suggestion);
   }
-  if (done && tool.format == Format::kClassic && !tool.options.has("dry-run")) print_completed(tool.out, r);
+  if (done == 0 && tool.format == Format::kClassic && !tool.options.has("dry-run")) print_completed(tool.out, r);
   return done;
 }
 

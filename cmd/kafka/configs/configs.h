@@ -42,8 +42,10 @@ std::expected<int, ToolError> alter_client_configs(Tool& tool, const ConfigReque
 // For --zookeeper. The configs of a running broker cannot be changed this way, except for replication throttles.
 std::expected<int, ToolError> configs_in_zookeeper(CommandContext& context, const ConfigRequest& request);
 
-// Describes the change for --dry-run, as in "change topic t: retention.ms=1000 (currently 500)". Omits secret values.
-std::string planned_changes(const ConfigRequest& request, const std::map<std::string, std::string>& current);
+// Describes the change for a dry run or a question, as in "change topic t: retention.ms=1000 (currently 500)". Omits
+// secret values, and keys that have their new value already. `inherited` has what applies to the other keys.
+std::string planned_changes(const ConfigRequest& request, const std::map<std::string, std::string>& current,
+                            const std::map<std::string, std::string>& inherited = {});
 
 bool is_scram_mechanism(const std::string& name);
 // Whether `name` is a quota of users and client ids, such as "producer_byte_rate".

@@ -117,7 +117,8 @@ Done alter_quotas(Tool& tool, const ConfigRequest& r) {
   if (!tool.options.has("dry-run")) return or_execution_exception(tool.session.run(admin::apply_quota_change, *plan));
   KZ_RETURN_IF_ERROR(or_execution_exception(tool.session.run(admin::validate_quota_change, *plan)));
   std::map<std::string, std::string> current;
-  for (const admin::QuotaValue& quota : plan->current) current[quota.key] = zk::java_double_text(quota.value);
+  for (const auto& [key, value] : plan->current)
+    current[key] = values->contains(key) && values->at(key) == value ? r.add.at(key) : zk::java_double_text(value);
   tool.confirm(planned_changes(r, current));
   return {};
 }
@@ -133,7 +134,16 @@ Done alter_scram(Tool& tool, const ConfigRequest& r) {
     tool.confirm(planned_changes(r, {}));
     return {};
   }
-  return or_execution_exception(tool.session.run(admin::alter_scram_credentials, std::move(options)));
+  KZ_RETURN_IF_ERROR(or_execution_exception(tool.session.run(admin::alter_scram_credentials, std::move(options))));
+  if (!tool.invocation.by_own_name()) return {};
+  for (const auto& user :
+       tool.session.run(admin::describe_scram_users, r.names).value_or(std::vector<admin::ScramUser>())) {
+    for (const auto& [mechanism, iterations] : user.credentials) {
+      if (!r.add.contains(mechanism) && std::ranges::count(r.remove, mechanism) == 0)
+        hint("user " + user.name + " can still log in with the " + mechanism + " password, which is unchanged");
+    }
+  }
+  return {};
 }
 
 // Fails with Apache's message if the keys are not valid for the entity type.

@@ -49,6 +49,7 @@ constexpr Option kConfigsOptions[] = {
      .repeatable = true,
      .own_metavar = "KEY,..."},
     {.name = "describe", .help = "Show the configs of an entity, or of all entities of a type."},
+    kYesOption.for_verbs("set|unset"),
     kDryRunOption.for_verbs("set|unset"),
     {.name = "entity-default", .help = "Select the default entity of the preceding --entity-type."},
     {.name = "entity-name",
@@ -267,7 +268,8 @@ std::expected<ConfigRequest, ToolError> read_config_request(const Parsed& p, con
   return r;
 }
 
-std::string planned_changes(const ConfigRequest& r, const std::map<std::string, std::string>& current) {
+std::string planned_changes(const ConfigRequest& r, const std::map<std::string, std::string>& current,
+                            const std::map<std::string, std::string>& inherited) {
   std::string entities, changes;
   for (size_t i = 0; i < r.types.size(); ++i) {
     const std::string name = i < r.names.size() ? r.names[i] : "";
@@ -277,13 +279,16 @@ std::string planned_changes(const ConfigRequest& r, const std::map<std::string, 
   }
   const auto add = [&](const std::string& key, const std::string& change) {
     const bool secret = is_scram_mechanism(key) || config::password_key(key);
-    const auto old = current.find(key);
-    const std::string current_value = secret || old == current.end() ? "" : " (currently " + old->second + ")";
-    append_separated(changes, ", ", key + (secret ? "" : change) + current_value);
+    const std::string old = current.contains(key)     ? " (currently " + current.at(key) + ")"
+                            : inherited.contains(key) ? " (currently " + inherited.at(key) + ", the default)"
+                                                      : "";
+    append_separated(changes, ", ", secret ? key : key + change + old);
   };
-  for (const auto& [key, value] : r.add) add(key, "=" + value);
+  for (const auto& [key, value] : r.add) {
+    if (!current.contains(key) || current.at(key) != value) add(key, "=" + value);
+  }
   for (const auto& key : r.remove) add(key, " deleted");
-  return "change " + entities + (changes.empty() ? "" : ": " + changes);
+  return changes.empty() ? "change nothing" : "change " + entities + ": " + changes;
 }
 
 bool is_scram_mechanism(const std::string& name) { return sasl::scram_mechanism(name).has_value(); }

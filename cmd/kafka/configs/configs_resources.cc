@@ -4,6 +4,7 @@
 #include "cmd/kafka/configs/configs.h"
 #include "cmd/kafka_client/error_hints.h"
 #include "cmd/tool/java_text.h"
+#include "core/admin/config_preview.h"
 #include "core/admin/configs.h"
 #include "core/admin/propagation.h"
 #include "core/kafka/config_resource.h"
@@ -117,18 +118,26 @@ std::expected<int, ToolError> describe_resource_configs(Tool& tool, const Config
 
 std::expected<int, ToolError> alter_resource_configs(Tool& tool, const ConfigRequest& r) {
   const int8_t type = resource_type(r.type());
-  const auto plan = tool.session.run(admin::plan_config_change, {type, r.name(), r.add, r.remove});
+  const admin::ConfigChangeOptions options{type, r.name(), r.add, r.remove};
+  const auto plan = tool.session.run(admin::plan_config_change, options);
   if (!plan && plan.error().code == admin::AdminErrc::kInvalidArgument) {
     return std::unexpected(ToolError(ToolErrc::kInvalidConfig, plan.error().message, error_hint(plan.error())));
   }
   if (!plan) return std::unexpected(describe_configs_error(plan.error(), type, r.name()));
-  if (!tool.options.has("dry-run")) {
-    KZ_RETURN_IF_ERROR(or_execution_exception(tool.session.run(admin::apply_config_change, *plan)));
-    tool.session.wait(admin::await_configs, type, r.name());
-    return 0;
+  const std::vector<std::string> warnings = admin::data_loss_warnings(*plan);
+  if (tool.options.has("dry-run") || (!warnings.empty() && tool.asks())) {
+    KZ_RETURN_IF_ERROR(or_execution_exception(tool.session.run(admin::validate_config_change, *plan)));
+    const std::string action = planned_changes(r, plan->current, plan->inherited);
+    if (const auto status = tool.confirm(action, warnings)) return *status;
+    KZ_TRY(const auto now, tool.session.run(admin::plan_config_change, options));
+    if (planned_changes(r, now.current, now.inherited) != action) {
+      return std::unexpected(admin::AdminError::illegal_state(
+          "Someone else changed these keys after the question, so nothing was changed; run the command again"));
+    }
   }
-  KZ_RETURN_IF_ERROR(or_execution_exception(tool.session.run(admin::validate_config_change, *plan)));
-  return *tool.confirm(planned_changes(r, plan->current));
+  KZ_RETURN_IF_ERROR(or_execution_exception(tool.session.run(admin::apply_config_change, *plan)));
+  tool.session.wait(admin::await_configs, type, r.name());
+  return 0;
 }
 
 }  // namespace kz::cmd

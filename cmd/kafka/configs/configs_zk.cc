@@ -10,6 +10,7 @@
 #include "cmd/tool/java_text.h"
 #include "cmd/zk_client/zk_clusters.h"
 #include "cmd/zk_client/znodes.h"
+#include "core/admin/config_preview.h"
 #include "core/broker/admin/client_configs.h"
 #include "core/config/config_table.h"
 #include "core/config/dynamic_config.h"
@@ -108,12 +109,12 @@ class ZkConfigs {
     return {};
   }
 
-  Done alter(bool dry_run) {
+  // Returns the exit status.
+  std::expected<int, ToolError> alter() {
     const ZkEntities entity = entities_of(r_);
     KZ_TRY(auto added, stored_form(entity));
     KZ_TRY(const config::ConfigMap stored, zk_.config(entity.root.type, entity.path()));
     config::ConfigMap configs = stored;
-    const std::string planned = planned_changes(r_, configs);
     std::vector<std::string> unknown;
     std::copy_if(r_.remove.begin(), r_.remove.end(), std::back_inserter(unknown),
                  [&](const auto& key) { return !configs.contains(key); });
@@ -128,13 +129,14 @@ class ZkConfigs {
       }
       KZ_RETURN_IF_ERROR(check_topic_config(configs, stored));
     }
-    if (dry_run) {
-      context_.print_notice("Would " + planned + ".");
-      return {};
+    const auto type = r_.type() == "topics" ? kafka::config_resource::kTopic : kafka::config_resource::kBroker;
+    const auto warnings = admin::data_loss_warnings(type, stored, configs);
+    if (!warnings.empty() || context_.options.has("dry-run")) {
+      if (const auto status = context_.confirm(planned_changes(r_, stored), warnings)) return *status;
     }
     KZ_RETURN_IF_ERROR(zk_.change_config(entity.root.type, entity.path(), stored, configs));
     context_.print_notice("Completed updating config for entity: " + entity.text() + ".");
-    return {};
+    return 0;
   }
 
  private:
@@ -240,7 +242,8 @@ std::expected<int, ToolError> configs_in_zookeeper(CommandContext& context, cons
   const auto secure = has_client_certificate(tls) ? std::optional(true) : std::nullopt;
   KZ_TRY(auto znodes, open_cluster_znodes(parsed.get("zookeeper"), std::move(tls), secure));
   ZkConfigs configs(*znodes, request, context);
-  KZ_RETURN_IF_ERROR(parsed.has("alter") ? configs.alter(parsed.has("dry-run")) : configs.describe());
+  if (parsed.has("alter")) return configs.alter();
+  KZ_RETURN_IF_ERROR(configs.describe());
   return 0;
 }
 

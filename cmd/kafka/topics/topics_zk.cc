@@ -7,6 +7,7 @@
 #include "cmd/kafka_client/error_hints.h"
 #include "cmd/zk_client/zk_clusters.h"
 #include "cmd/zk_client/znodes.h"
+#include "core/admin/config_preview.h"
 #include "core/broker/admin/topic_rules.h"
 #include "core/broker/topic_name.h"
 #include "core/config/config_table.h"
@@ -143,7 +144,7 @@ class ZkTopics {
     }
     for (const auto& t : topics) {
       if (!options_.configs.empty() || !options_.delete_configs.empty()) {
-        KZ_RETURN_IF_ERROR(alter_configs(t));
+        if (const auto status = alter_configs(t); status != 0) return status;
       }
       if (options_.partitions) {
         KZ_RETURN_IF_ERROR(add_partitions(t));
@@ -230,7 +231,8 @@ class ZkTopics {
     return {};
   }
 
-  Done alter_configs(const std::string& t) {
+  // Returns the exit status.
+  std::expected<int, ToolError> alter_configs(const std::string& t) {
     out_.line(
         "WARNING: Altering topic configuration from this script has been deprecated and may be removed in future "
         "releases.");
@@ -240,10 +242,13 @@ class ZkTopics {
     for (const auto& [k, v] : options_.configs) map[k] = v;
     for (const auto& k : options_.delete_configs) map.erase(k);
     KZ_RETURN_IF_ERROR(check_topic_config(map, stored));
-    if (dry_run() && context_.confirm("change the configuration of topic " + t)) return {};
+    const auto warnings = admin::data_loss_warnings(kafka::config_resource::kTopic, stored, map);
+    if (dry_run() || !warnings.empty()) {
+      if (const auto status = context_.confirm("change the configuration of topic " + t, warnings)) return *status;
+    }
     KZ_RETURN_IF_ERROR(zk_.change_config("topics", t, stored, map));
     out_.line("Updated config for topic " + t + ".");
-    return {};
+    return 0;
   }
 
   Done add_partitions(const std::string& t) {

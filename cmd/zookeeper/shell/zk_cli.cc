@@ -1,4 +1,6 @@
 #include "cmd/zookeeper/shell/zk_cli.h"
+#include "cmd/tool/command_context.h"
+#include "cmd/tool/tool_options.h"
 
 #include <fmt/format.h>
 #include <pthread.h>
@@ -229,6 +231,13 @@ class TerminalSignalsBlocked {
   sigset_t before_{};
 };
 
+// Returns the words without kz's own option --yes.
+std::vector<std::string> without_yes(const Invocation& invocation, std::vector<std::string> words) {
+  const auto end = std::ranges::find(words, "--");
+  if (invocation.by_own_name()) words.erase(std::remove(words.begin(), end, "--yes"), end);
+  return words;
+}
+
 // `server` is the default for -server.
 int run_with(const Invocation& invocation, const std::vector<std::string>& words, bool kafka,
              const std::string& server) {
@@ -255,6 +264,7 @@ int run_with(const Invocation& invocation, const std::vector<std::string>& words
   ToolRuntime runtime(options.connector);
   blocked.reset();
   ZkConsole console;
+  console.asks = invocation.by_own_name() && std::ranges::count(invocation.args, "--yes") == 0 && can_ask();
   if (rows) {
     console.set_editor([](const std::string&) {});  // keep events out of structured output
   } else {
@@ -308,12 +318,12 @@ int run_cli(const Invocation& invocation, const Parsed& parsed) {
   Invocation bare = invocation;
   bare.args.clear();  // zkEnv.sh must not interpret zk-cli's arguments
   export_client_flags(zk_script_env(bare));
-  return run_with(invocation, parsed.words(), false, parsed.get("server"));
+  return run_with(invocation, without_yes(invocation, parsed.words()), false, parsed.get("server"));
 }
 
 // Kafka's zookeeper-shell.sh takes the server as its first positional argument.
 int run_kafka_shell(const Invocation& invocation, const Parsed& parsed) {
-  std::vector<std::string> words = parsed.words(), tls;
+  std::vector<std::string> words = without_yes(invocation, parsed.words()), tls;
   // It may be at any position. Source: ZooKeeperMainWithTlsSupportForKafka.scala @ 3.4.0.
   if (const auto at = std::ranges::find(words, "-zk-tls-config-file"); at != words.end()) {
     if (at + 1 == words.end()) {
@@ -366,6 +376,7 @@ constexpr Option kCliOptions[] = {
      .help = "Output format of ls, get, stat and getAcl: table, wide, json, jsonl or yaml. The field names are stable.",
      .short_name = 'o',
      .choices = kFormatNames},
+    kYesOption,
 };
 
 }  // namespace
@@ -377,7 +388,7 @@ const Command kZooKeeperShellCommand{
     .synopsis = "HOST:PORT[,HOST:PORT...][/CHROOT] [COMMAND ARGS...]",
     .description =
         "Same as zk-cli, but takes the connect string as its first argument, and prints no prompt for piped input.",
-    .options = {},
+    .options = std::span(&kYesOption, 1),
     .grammar = Grammar::kRaw,
     .run = run_kafka_shell,
     .examples =
@@ -403,6 +414,7 @@ const Command kZkCliCommand{
         "removewatches, set, setAcl, setquota, stat, sync, version, whoami. Any unknown command, such as help, prints "
         "their syntax. removewatches also accepts -p for a persistent and -r for a recursive watch; these need kz or "
         "ZooKeeper 3.9.\n\n"
+        "Run as `kz COMMAND` on a terminal, deleteall asks for confirmation unless it has --yes.\n\n"
         "The exit status is that of the last command: 0 on success, 1 on error, 127 for an unknown command.",
     .options = kCliOptions,
     .grammar = Grammar::kRaw,

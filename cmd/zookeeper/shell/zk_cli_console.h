@@ -43,6 +43,8 @@ class ZkConsole {
   }
   bool failed() const { return out_.failed() && out_.error() != EPIPE; }  // a closed pipe is not a failure
 
+  bool asks = false;  // whether deleteall asks for confirmation
+
  private:
   std::mutex mutex_;
   Output out_;

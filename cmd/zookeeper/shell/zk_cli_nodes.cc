@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cmd/cli/command.h"
+#include "cmd/tool/command_context.h"
 #include "cmd/zk_client/zk_cli_text.h"
 #include "cmd/zookeeper/shell/zk_cli_commands.h"
 #include "core/bytes/base64.h"
@@ -109,6 +110,15 @@ bool delete_in_batches(CliSession& session, const std::vector<std::string>& path
   return code == KeeperCode::kOk;
 }
 
+CliStatus confirm_deleteall(CliSession& session, const std::string& path) {
+  KZ_TRY(const auto shown, session.run(admin::list_znode_subtree, path, SIZE_MAX));
+  session.console().error("ZooKeeper at " + session.server());
+  if (!ask_to(fmt::format("delete {} ({})", path, admin::subtree_state(shown)))) return cli_error("");
+  KZ_TRY(const auto now, session.run(admin::list_znode_subtree, path, SIZE_MAX));
+  if (admin::subtree_state(now) == admin::subtree_state(shown)) return {};
+  return cli_error("Someone else changed " + path + " after the question, so nothing was deleted");
+}
+
 }  // namespace
 
 CliStatus zk_create(CliSession& session, const Words& words) {
@@ -189,6 +199,7 @@ CliStatus zk_deleteall(CliSession& session, const Words& words) {
     batch = *given;
   }
   KZ_RETURN_IF_ERROR(check_path(a.words[1]));
+  if (session.console().asks) KZ_RETURN_IF_ERROR(confirm_deleteall(session, a.words[1]));
   std::vector<std::string> tree{a.words[1]};
   for (size_t i = 0; i < tree.size(); ++i) {
     KZ_TRY(const auto children, session.run(admin::get_znode_children, tree[i], false));

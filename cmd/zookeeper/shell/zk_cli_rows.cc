@@ -1,7 +1,6 @@
 #include "cmd/zookeeper/shell/zk_cli_rows.h"
 
-#include <fmt/format.h>
-
+#include <boost/json.hpp>
 #include <optional>
 
 #include "cmd/zk_client/zk_cli_text.h"
@@ -28,29 +27,24 @@ constexpr Column kNodeColumns[] = {{"path"},
                                    {"data"}};
 constexpr std::span kStatColumns = std::span(kNodeColumns).first(std::size(kNodeColumns) - 1);
 
-template <class... Data>
-void add_node(Rows& rows, const std::string& path, const zk::Stat& s, const Data&... data) {
-  const auto id = [](int64_t v) { return fmt::format("{:#x}", static_cast<uint64_t>(v)); };
-  const auto owner = s.ephemeral_owner == 0 ? std::nullopt : std::optional(id(s.ephemeral_owner));
-  rows.add(path, s.num_children, s.data_length, s.version, s.mtime, owner, s.ctime, id(s.czxid), id(s.mzxid),
-           id(s.pzxid), s.cversion, s.aversion, data...);
-}
-
-// Skips a node that was deleted since it was listed.
-CliStatus add_existing(CliSession& session, const std::string& path, Rows& rows) {
-  const auto stat = session.run(admin::stat_znode, path, false);
-  if (stat) add_node(rows, path, *stat);
-  const zk::KeeperCode code = admin::znode_code(stat);
-  return code == zk::KeeperCode::kNoNode ? CliStatus() : outcome_of(code, path);
-}
-
-CliStatus list_rows(CliSession& session, const ZkArgs& args, Rows& rows) {
+// A znode that the client may not read has a row with only its path.
+CliStatus print_listing(CliSession& session, const ZkArgs& args, Rows& rows, Output& out) {
   const std::string& path = args.words[1];
-  const auto add = [&](const std::string& p) { return add_existing(session, p, rows); };
-  if (args.has("R")) return visit_tree(session, path, false, add);
-  KZ_TRY(const auto names, session.run(admin::list_znode_children, path));
-  for (const std::string& name : names) KZ_RETURN_IF_ERROR(add(admin::child_path(path, name)));
-  return {};
+  std::vector<admin::ZnodeStat> nodes;
+  if (args.has("R")) {
+    KZ_TRY(nodes, session.run(admin::list_znode_subtree, path, SIZE_MAX));
+  } else {
+    KZ_TRY(auto children, session.run(admin::list_znode_children, path));
+    for (std::string& child : children) child = admin::child_path(path, child);
+    KZ_TRY(nodes, session.run(admin::stat_znodes, std::move(children)));
+  }
+  CliStatus complete;
+  for (const admin::ZnodeStat& node : nodes) {
+    rows.add_object(node);
+    if (complete && !node.stat && args.has("R")) complete = outcome_of(zk::KeeperCode::kNoAuth, node.path);
+  }
+  rows.print(out);
+  return complete;
 }
 
 }  // namespace
@@ -89,17 +83,18 @@ CliStatus print_zk_rows(CliSession& session, const Words& words, Format format, 
   Rows rows(format, acl   ? std::span<const Column>(kAclColumns)
                     : get ? std::span<const Column>(kNodeColumns)
                           : kStatColumns);
-  if (list) {
-    KZ_RETURN_IF_ERROR(list_rows(session, args, rows));
-  } else if (get) {
+  if (list) return print_listing(session, args, rows, out);
+  if (get) {
     KZ_TRY(const auto node, session.run(admin::get_znode, path, false));
-    add_node(rows, path, node.stat, node.data ? std::optional(valid_utf8(*node.data)) : std::nullopt);
+    boost::json::value row = boost::json::value_from(admin::ZnodeStat{path, node.stat});
+    row.get_object()["data"] = node.data ? boost::json::value(valid_utf8(*node.data)) : nullptr;
+    rows.add_object(row);
   } else if (acl) {
     KZ_TRY(const auto node, session.run(admin::get_znode_acl, path));
     for (const auto& entry : node.entries) rows.add(path, entry.id.scheme, entry.id.id, perm_letters(entry.perms));
   } else {
     KZ_TRY(const zk::Stat stat, session.run(admin::stat_znode, path, false));
-    add_node(rows, path, stat);
+    rows.add_object(admin::ZnodeStat{path, stat});
   }
   rows.print(out);
   return {};
