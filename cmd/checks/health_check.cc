@@ -7,8 +7,10 @@
 #include "cmd/cli/command.h"
 #include "cmd/environment/system_properties.h"
 #include "cmd/environment/zk_tls.h"
+#include "cmd/zk_client/blocking_zk_client.h"
 #include "cmd/zk_client/four_letter_client.h"
 #include "core/admin/diagnosis.h"
+#include "core/admin/znodes.h"
 #include "core/client/zk/zk_client.h"
 #include "core/text/host_port.h"
 #include "net/socket.h"
@@ -33,6 +35,17 @@ net::TlsConfig tool_zookeeper_tls() {
   const auto tls = system ? zk_client_tls(*system) : std::unexpected(system.error());
   if (!tls) hint("querying ZooKeeper without TLS: " + tls.error().text());
   return tls.value_or(net::TlsConfig{});
+}
+
+// False if the id cannot be read, as when the server requires a login: the brokers chose this address, so it gets none.
+bool is_foreign_zookeeper(const admin::ClusterStatus& status, const net::TlsConfig& tls) {
+  net::ConnectorOptions connector;
+  connector.tls = tls;
+  ToolRuntime runtime(std::move(connector));
+  BlockingZkClient zookeeper(runtime, {});
+  zookeeper.open(
+      {.connect = status.zookeeper_connect, .connection_timeout_ms = 2 * kSrvrTimeoutMs, .fail_queued = true});
+  return !zookeeper.run(admin::zookeeper_has_cluster, status.id).value_or(true);
 }
 
 }  // namespace
@@ -75,7 +88,11 @@ std::expected<admin::ClusterStatus, ToolError> query_cluster_status(AdminSession
                                                                     std::chrono::seconds stall_window) {
   KZ_TRY(const auto cluster, connect_for_health_check(session));
   KZ_TRY(auto status, session.run(admin::fetch_cluster_status, {cluster, stall_window}));
-  status.zookeeper = query_ensemble(status.zookeeper_connect);
+  if (status.zookeeper_connect.empty()) return status;
+  const net::TlsConfig tls = tool_zookeeper_tls();
+  status.zookeeper = query_ensemble(status.zookeeper_connect, tls);
+  status.foreign_zookeeper = admin::can_identify_ensemble(status.zookeeper) && is_foreign_zookeeper(status, tls);
+  if (status.foreign_zookeeper) status.zookeeper.clear();
   return status;
 }
 

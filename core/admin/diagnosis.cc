@@ -256,6 +256,7 @@ Findings find_warnings(const ClusterStatus& status) {
     if (used >= kDiskNearlyFullPercent && used < kDiskFullPercent)
       out.push_back(disk_usage_finding(Level::kWarning, dir));
   }
+  if (status.foreign_zookeeper) out.push_back(foreign_zookeeper_finding(status.zookeeper_connect, status.id));
   add_stalled_work(status, Level::kWarning, out);
   add_group_warnings(status, out);
   return out;
@@ -276,6 +277,14 @@ std::optional<Finding> diagnose_unrelated_zookeepers(const std::vector<ZooKeeper
     if (!server.mode.empty()) modes.push_back(fmt::format("{} ({})", server.address, server.mode));
   }
   return Finding{Level::kProblem, "zookeepers_unrelated", "", {{"servers", boost::json::value_from(modes)}}};
+}
+
+bool can_identify_ensemble(const std::vector<ZooKeeperHealth>& servers) {
+  return std::ranges::any_of(servers, &ZooKeeperHealth::has_quorum) && !diagnose_unrelated_zookeepers(servers);
+}
+
+Finding foreign_zookeeper_finding(const std::string& connect, const std::string& cluster_id) {
+  return {Level::kWarning, "zookeeper_foreign", "", {{"connect", connect}, {"cluster_id", cluster_id}}};
 }
 
 std::optional<Finding> diagnose_permissions(const MissingPermissions& missing) {

@@ -32,6 +32,11 @@ std::optional<Finding> diagnose_permissions(const MissingPermissions& missing);
 // Reports offline partitions of __consumer_offsets. No broker lists the groups that they store.
 std::optional<Finding> diagnose_coordinators(const ClusterStatus& status);
 
+// Whether zookeeper_has_cluster() can get an answer from these servers that holds for all of them.
+bool can_identify_ensemble(const std::vector<ZooKeeperHealth>& servers);
+// The finding if that answer is no.
+Finding foreign_zookeeper_finding(const std::string& connect, const std::string& cluster_id);
+
 // The number of partitions that a broker leads and hosts.
 struct BrokerLoad {
   size_t leaders = 0;

@@ -63,6 +63,7 @@ struct ClusterStatus {
 
   std::string zookeeper_connect;           // empty in KRaft mode, or if the brokers do not reveal it
   std::vector<ZooKeeperHealth> zookeeper;  // filled in by the caller
+  bool foreign_zookeeper = false;  // zookeeper_connect leads to another ZooKeeper from here, so `zookeeper` is empty
 
   std::vector<GroupRecordLag> groups;  // largest lag first
   GroupProgress group_progress;

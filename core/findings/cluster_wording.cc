@@ -32,6 +32,11 @@ constexpr Wording kClusterWording[] = {
     {"zookeeper_unresponsive", "ZooKeeper at {addresses} does not respond",
      "`$ kz doctor {first}` tests the connection"},
     {"zookeeper_no_quorum", "ZooKeeper at {addresses} has no quorum", "{@restore_quorum}"},
+    {"zookeeper_foreign",
+     "the brokers use ZooKeeper at {connect}, but the one at that address from this machine does not have their "
+     "cluster id {cluster_id}, so it is ignored",
+     "on a broker's host, `$ kz doctor server.properties` checks their ZooKeeper; the web console takes its address "
+     "from --zookeeper or the context"},
     {"zookeepers_unrelated",
      "the servers in zookeeper.connect are not one ensemble, so each has different data: {servers}",
      "give all of them the same server.N lines in zoo.cfg and a myid file, or list only one of them in "

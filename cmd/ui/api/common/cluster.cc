@@ -6,6 +6,7 @@
 #include "cmd/checks/cluster_checks.h"
 #include "cmd/checks/health_check.h"
 #include "cmd/process/tool_runtime.h"
+#include "core/admin/diagnosis.h"
 #include "core/base/backoff.h"
 #include "core/text/escape.h"
 #include "core/text/host_port.h"
@@ -150,6 +151,7 @@ Task<ApiResult<admin::ClusterStatus>> Cluster::fetch_status() {
   KZ_CO_TRY(auto out, co_await admin::fetch_cluster_status(reader_, std::move(options)));
   const auto queried = co_await ensemble.get();
   if (queried) out.zookeeper = (*queried)->servers;
+  out.foreign_zookeeper = !queried && queried.error().code == ApiErrc::kConflict;
   co_return std::move(out);
 }
 
@@ -278,7 +280,12 @@ Task<ApiResult<Ensemble>> Cluster::fetch_ensemble() {
   std::function<Ensemble()> job = [address, tls = settings.zookeeper_connector.tls] {
     return Ensemble{*address, query_ensemble(*address, tls)};
   };
-  co_return co_await workers_.run(std::move(job));
+  KZ_CO_TRY(auto out, co_await workers_.run(std::move(job)));
+  if (settings.zookeeper.connect.empty() && admin::can_identify_ensemble(out.servers)) {
+    const auto session = co_await zookeeper();
+    if (!session && session.error().code == ApiErrc::kConflict) co_return std::unexpected(session.error());
+  }
+  co_return std::move(out);
 }
 
 Task<ApiResult<std::shared_ptr<client::ZkClient>>> Cluster::zookeeper() {
@@ -294,7 +301,14 @@ Task<ApiResult<std::shared_ptr<client::ZkClient>>> Cluster::zookeeper() {
     zookeeper_->start();
   }
   session_used_ = true;
-  co_return zookeeper_;
+  const std::shared_ptr<client::ZkClient> session = zookeeper_;
+  if (!settings.zookeeper.connect.empty()) co_return session;
+  // Checked for each request, because the session may have moved to another server.
+  const std::string id = read_kafka_.cluster().id;
+  KZ_CO_TRY(const bool theirs, co_await admin::zookeeper_has_cluster(*session, id));
+  if (theirs) co_return session;
+  const RenderedFinding foreign = admin::foreign_zookeeper_finding(*address, id).render();
+  co_return api_failure(ApiErrc::kConflict, foreign.message, foreign.remedy);
 }
 
 void Cluster::close_idle_session() {

@@ -61,7 +61,8 @@ class Cluster {
   // Succeeds if a broker has just responded. Otherwise it fails within a few seconds, with kClusterUnreachable or
   // kClusterAuthentication. Call it before using the clients.
   Task<ApiResult<void>> connect();
-  // Connects if necessary. The client stays valid while the caller holds it.
+  // Connects if necessary. The client stays valid while the caller holds it. Fails with kConflict if the ZooKeeper was
+  // found through the brokers and is not theirs.
   Task<ApiResult<std::shared_ptr<client::ZkClient>>> zookeeper();
   // The start of a command line for the ensemble. Call zookeeper() first.
   ShellCommand zookeeper_command() const;

@@ -23,6 +23,10 @@ export const findingsZh: Record<string, [message: string, remedy?: string]> = {
   // ZooKeeper
   "zookeeper_unresponsive": ["ZooKeeper（{addresses}）无响应", "执行 `$` 可测试连通性"],
   "zookeeper_no_quorum": ["ZooKeeper（{addresses}）的可用节点未过半", "{@restore_quorum}"],
+  "zookeeper_foreign": [
+    "Broker 使用的 ZooKeeper 地址是 {connect}，但从本机访问该地址得到的 ZooKeeper 没有它们的集群 ID {cluster_id}，因此已忽略",
+    "在 Broker 主机上执行 `$` 可检查它们的 ZooKeeper；Web 控制台可通过 --zookeeper 或上下文指定其地址",
+  ],
   "zookeepers_unrelated": [
     "zookeeper.connect 中的节点不属于同一个集群，数据各不相同：{servers}",
     "在各节点的 zoo.cfg 中写入相同的 server.N 配置并创建 myid 文件，或在 zookeeper.connect 中只保留一个节点",
