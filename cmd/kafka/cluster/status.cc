@@ -31,6 +31,8 @@ Tone used_tone(const json::value& used) {
   return used.get_int64() < admin::kDiskFullPercent ? Tone::kWarning : Tone::kBad;
 }
 
+std::string status_count(size_t n, const char* what) { return std::to_string(n) + what + (n == 1 ? "" : "s"); }
+
 // The numbers of topics and partitions to show. Problems of internal topics are always reported.
 std::pair<size_t, size_t> shown_counts(const Tool& tool, const admin::ClusterStatus& status) {
   size_t topics = 0, partitions = 0;
@@ -61,7 +63,7 @@ void print_offline_replicas(Tool& tool, const admin::ClusterStatus& s) {
     tool.out.line(std::to_string(replicated - kPartitionsShown) + " more partitions; `kz status -o json` lists all");
 }
 
-void print_status(Tool& tool, const admin::ClusterStatus& s, const Findings& problems) {
+void print_status_tables(Tool& tool, const admin::ClusterStatus& s) {
   static constexpr Column kBrokers[] = {{"broker"},
                                         {"address"},
                                         {"rack"},
@@ -72,9 +74,9 @@ void print_status(Tool& tool, const admin::ClusterStatus& s, const Findings& pro
                                         {.key = "state", .tone = broker_state_tone}};
   static constexpr Column kZooKeeper[] = {{"zookeeper"}, {.key = "mode", .tone = mode_tone}};
   static constexpr Column kGroups[] = {{"group"}, {"state"}, {"lag"}};
-  const auto counted = [](size_t n, const char* what) { return std::to_string(n) + what + (n == 1 ? "" : "s"); };
   const auto [topics, partitions] = shown_counts(tool, s);
-  tool.out.line("cluster " + s.id + ": " + counted(topics, " topic") + ", " + counted(partitions, " partition") + "\n");
+  tool.out.line("cluster " + s.id + ": " + status_count(topics, " topic") + ", " +
+                status_count(partitions, " partition") + "\n");
   Rows brokers(tool.format, kBrokers);
   auto loads = admin::broker_loads(s);
   for (const auto& [id, node] : s.brokers) {
@@ -111,9 +113,12 @@ void print_status(Tool& tool, const admin::ClusterStatus& s, const Findings& pro
     if (shown > kGroupsShown)
       tool.out.line(std::to_string(shown - kGroupsShown) + " more groups have lag; `kz lag` lists all");
   }
-  tool.out.line("");
+}
+
+void print_status_findings(Tool& tool, const admin::ClusterStatus& s, const Findings& problems) {
   if (!s.reassigning.empty()) {
-    tool.out.line("reassigning " + counted(s.reassigning.size(), " partition") + ": `kz reassign-partitions --list`");
+    tool.out.line("reassigning " + status_count(s.reassigning.size(), " partition") +
+                  ": `kz reassign-partitions --list`");
   }
   const auto print = [&](const Finding& finding, Tone tone, const char* prefix) {
     const RenderedFinding text = finding.render(for_target(target_words(tool.invocation, tool.options)));
@@ -133,7 +138,11 @@ std::expected<int, ToolError> show_status(Tool& tool) {
   KZ_TRY(auto status, query_cluster_status(tool.session, stalled_after(tool.options)));
   const auto problems = admin::find_problems(status);
   if (tool.format <= Format::kWide) {
-    print_status(tool, status, problems);
+    // The findings go where they stay in sight: --watch cuts off the bottom, and other output scrolls off the top.
+    const bool findings_first = tool.options.has("watch");
+    findings_first ? print_status_findings(tool, status, problems) : print_status_tables(tool, status);
+    tool.out.line("");
+    findings_first ? print_status_tables(tool, status) : print_status_findings(tool, status, problems);
   } else {
     json::value document = admin::status_json(status, for_target(target_words(tool.invocation, tool.options)));
     const auto [topics, partitions] = shown_counts(tool, status);
