@@ -116,6 +116,8 @@ Task<void> check_throttles(Client& client, const std::set<BrokerId>& responsive,
     status.left_throttles = std::move(*found);
     // A throttled reassignment may have started in the meantime.
     if (!status.left_throttles.brokers.empty()) co_await check_controller(client, status);
+  } else if (found.error().code != AdminErrc::kUnsupportedApi) {
+    status.record_skipped_check("throttles", found.error().message);
   }
 }
 

@@ -22,7 +22,8 @@ constexpr Wording kClusterWording[] = {
     {"@subject",
      "{subject=controller?the controller (broker {broker})}{subject=log_dirs?the log directories of broker {broker}}"
      "{subject=groups?the consumer groups}{subject=lag?the consumer lag}{subject=min_isr?min.insync.replicas}"
-     "{subject=stalled_groups?for stalled groups}{subject=status?topics, disks and groups}"},
+     "{subject=stalled_groups?for stalled groups}{subject=throttles?for throttles}{subject=status?topics, disks and "
+     "groups}"},
     {"@future_timestamp",
      "of {partition} is stalled: the segment at offset {offset} has a record with the future timestamp {timestamp}"},
     {"@reject_future", "message.timestamp.after.max.ms rejects such records"},

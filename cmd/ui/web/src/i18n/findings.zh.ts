@@ -14,7 +14,7 @@ export const findingsZh: Record<string, [message: string, remedy?: string]> = {
   ],
   "@restore_quorum": ["必须有过半节点在运行且网络互通；在 ZooKeeper 主机上执行 `$` 可检查这一点"],
   "@subject": [
-    "{subject=controller?控制器 Broker {broker}}{subject=log_dirs?Broker {broker} 的日志目录}{subject=groups?消费组}{subject=lag?消费积压}{subject=min_isr?min.insync.replicas}{subject=stalled_groups?消费组是否停滞}{subject=status?主题、磁盘和消费组}",
+    "{subject=controller?控制器 Broker {broker}}{subject=log_dirs?Broker {broker} 的日志目录}{subject=groups?消费组}{subject=lag?消费积压}{subject=min_isr?min.insync.replicas}{subject=stalled_groups?消费组是否停滞}{subject=throttles?是否有遗留的限流}{subject=status?主题、磁盘和消费组}",
   ],
   "@future_timestamp": ["{partition} 中起始偏移量为 {offset} 的日志段有消息使用了未来的时间戳 {timestamp}"],
   "@reject_future": ["设置 message.timestamp.after.max.ms 可拒绝此类消息"],
