@@ -115,3 +115,13 @@ def test_following_names_a_transaction_that_stays_open(kz, dev, topic, tmp_path)
         producer.abort_transaction()
     finally:
         follower.stop()
+
+
+def test_lists_show_the_exact_name_first(api, dev, topic):
+    dev.create_topic(topic)
+    for name in "1-" + topic, topic:
+        api.post("reset-offsets", {"group": name, "topic": topic, "to": "earliest"})
+    dev.create_topic("1-" + topic)
+    for path, key in ("topics", "topic"), ("groups", "group"):
+        kzlib.wait_for(f"both {path}", lambda: api.get(path, filter=topic)["total"] == 2)
+        assert [item[key] for item in api.get(path, filter=topic)["items"]] == [topic, "1-" + topic]

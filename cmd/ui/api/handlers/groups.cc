@@ -117,6 +117,8 @@ Response get_groups(Call& call) {
     std::ranges::stable_sort(matching, {}, [&totals](const admin::ListedGroup* group) { return totals[group->id]; });
   }
   if (descending) std::ranges::reverse(matching);
+  if (!by_lag && !descending)
+    std::ranges::stable_partition(matching, [&](const admin::ListedGroup* group) { return page.is_filter(group->id); });
   admin::GroupSet visible;
   for (const admin::ListedGroup* group : page.slice(matching)) {
     if (details && is_consumer_group(*group)) visible[group->id] = group->coordinator;

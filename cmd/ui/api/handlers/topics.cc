@@ -206,6 +206,8 @@ Response get_topics(Call& call) {
     matching.emplace_back(descending ? -keys[sort] : keys[sort], &topic);
   }
   std::ranges::stable_sort(matching, {}, [](const auto& entry) { return entry.first; });
+  if (sort == 0 && !descending)
+    std::ranges::stable_partition(matching, [&](const auto& entry) { return page.is_filter(entry.second->first); });
   admin::Topics visible;
   for (const auto& entry : page.slice(matching)) {
     if (details) visible.insert(*entry.second);

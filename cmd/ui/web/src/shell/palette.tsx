@@ -38,7 +38,8 @@ function Palette() {
       path: ["groups", group],
     })),
   ];
-  const found = all.filter(({ title }) => matches(text, title));
+  const isExact = ({ title }: Destination) => Number(title.toLowerCase() === text.trim().toLowerCase());
+  const found = all.filter(({ title }) => matches(text, title)).sort((a, b) => isExact(b) - isExact(a));
   const selected = Math.min(index, found.length - 1);
 
   function onKeyDown(event: KeyboardEvent) {
