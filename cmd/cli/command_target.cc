@@ -32,7 +32,8 @@ void append_target(CommandWords& command, const CommandWords& target) {
                           has("--bootstrap-server") || has("--zookeeper");
   if (has_target) return;
   const HintTarget& known = hint_target();
-  if (!has("--allow-principal") || known.servers.empty()) {
+  // The console serves other clusters than that of its own command line.
+  if (!has("--allow-principal") || known.servers.empty() || target != known.words) {
     command.insert(command.end(), target.begin(), target.end());
     return;
   }

@@ -55,6 +55,16 @@ TEST_CASE("commands that are joined with && are listed separately, and other pro
   CHECK(command_text(text.commands[1]) == "firewall-cmd --reload");
 }
 
+TEST_CASE("a grant for another cluster gets neither the servers nor the principal of this process") {
+  const HintTarget before = std::exchange(hint_target(), {{"--context", "own"}, "own:1", "User:alice"});
+  const Finding finding = Finding::problem("describe_denied", "", {{"cluster", true}});
+  CHECK(finding.render(for_target({"--context", "own"}))
+            .remedy.ends_with("User:alice --operation Describe --cluster -b own:1 --command-config ADMIN_PROPERTIES`"));
+  CHECK(finding.render(for_target({"--context", "other"}))
+            .remedy.ends_with("User:NAME --operation Describe --cluster --context other`"));
+  hint_target() = before;
+}
+
 TEST_CASE("an error is passed on as it is") {
   Finding finding = error_finding(Level::kWarning, "work_stalled", "", {"a {b}", "c", "run `kz status`"});
   finding.arguments["reported_by"] = 0;
