@@ -103,7 +103,7 @@ const std::string& replay_cache() {
 
 template <class T>
 Fallible<T> with_message(KerberosResult<T> result) {
-  if (!result) return failure(result.error().failure.text());
+  if (!result) return std::unexpected(result.error().failure);
   if constexpr (std::is_void_v<T>) {
     return {};
   } else {
@@ -280,7 +280,7 @@ Fallible<void> ServiceTickets::check_clock() const {
   if (std::abs(kdc_ahead_seconds_) <= kClockSkewSecondsMax) return {};
   const std::string reason = fmt::format("Clock skew too great: this host's clock is {} seconds {} the KDC's",
                                          std::abs(kdc_ahead_seconds_), kdc_ahead_seconds_ > 0 ? "behind" : "ahead of");
-  return failure(kerberos_error("use tickets", KRB5KRB_AP_ERR_SKEW, reason).error().failure.text());
+  return std::unexpected(kerberos_error("use tickets", KRB5KRB_AP_ERR_SKEW, reason).error().failure);
 }
 
 std::unique_ptr<sasl::GssContext> client_context(std::shared_ptr<ServiceTickets> tickets) {
