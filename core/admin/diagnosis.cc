@@ -24,8 +24,8 @@ void add_stalled_work(const ClusterStatus& status, Level level, Findings& out) {
 }
 
 Finding disk_usage_finding(Level level, const LogDirHealth& dir) {
-  return {
-      level, "disk_full", "", {{"path", dir.path}, {"broker", dir.broker}, {"percent", dir.used_percent.value_or(0)}}};
+  return Finding::of(level, "disk_full", "",
+                     {{"path", dir.path}, {"broker", dir.broker}, {"percent", dir.used_percent.value_or(0)}});
 }
 
 // Adds the arguments of the phrases @count_are and @partitions. Names the users' partitions first.
@@ -38,7 +38,7 @@ Finding partitions_finding(Level level, std::string code, std::vector<TopicParti
   arguments["truncated"] = partitions.size() > kNamedMax;
   boost::json::array& names = arguments["partitions"].emplace_array();
   for (size_t i = 0; i < std::min(partitions.size(), kNamedMax); ++i) names.emplace_back(partitions[i].text());
-  return {level, std::move(code), "", std::move(arguments)};
+  return Finding::of(level, std::move(code), "", std::move(arguments));
 }
 
 // The arguments of the phrase @restore_isr.
@@ -67,7 +67,7 @@ void diagnose_replication_links(const ClusterStatus& s, Findings& out) {
     if (works || s.misdirected.contains(leader) || s.brokers_without_metadata.contains(follower)) continue;
     const auto has_failed = [&](const LogDirHealth& dir) { return dir.broker == follower && dir.offline; };
     if (std::ranges::any_of(s.log_dirs, has_failed)) continue;
-    out.push_back({Level::kProblem, "follower_not_in_sync", "", {{"follower", follower}, {"leader", leader}}});
+    out.push_back(Finding::problem("follower_not_in_sync", "", {{"follower", follower}, {"leader", leader}}));
   }
 }
 
@@ -75,7 +75,7 @@ void diagnose_replication_links(const ClusterStatus& s, Findings& out) {
 void add_group_warnings(const ClusterStatus& status, Findings& out) {
   const auto add = [&](const char* code, const StalledPartition& s, boost::json::object arguments) {
     arguments.insert({{"group", s.group}, {"topic", s.partition.topic}, {"partition", s.partition.partition}});
-    out.push_back({Level::kWarning, code, "", std::move(arguments)});
+    out.push_back(Finding::warning(code, "", std::move(arguments)));
   };
   std::map<std::string, std::vector<const StalledPartition*>> stuck;
   for (const StalledPartition& s : status.group_progress.stalled) {
@@ -96,10 +96,9 @@ void add_group_warnings(const ClusterStatus& status, Findings& out) {
          {"more", partitions.size() - 1}});
   }
   for (const RebalancingGroup& g : status.group_progress.rebalancing) {
-    out.push_back({Level::kWarning,
-                   "group_rebalancing",
-                   "",
-                   {{"group", g.group}, {"member", g.member}, {"count", g.departures}, {"seconds", g.seconds}}});
+    out.push_back(
+        Finding::warning("group_rebalancing", "",
+                         {{"group", g.group}, {"member", g.member}, {"count", g.departures}, {"seconds", g.seconds}}));
   }
 }
 
@@ -118,18 +117,17 @@ void diagnose_zookeeper(const ClusterStatus& s, Findings& out) {
     if (server.lacks_quorum()) no_quorum.push_back(server.address);
   }
   if (!unresponsive.empty()) {
-    out.push_back({Level::kProblem,
-                   "zookeeper_unresponsive",
-                   "",
-                   {{"addresses", boost::json::value_from(unresponsive)}, {"first", unresponsive.front()}}});
+    out.push_back(
+        Finding::problem("zookeeper_unresponsive", "",
+                         {{"addresses", boost::json::value_from(unresponsive)}, {"first", unresponsive.front()}}));
   }
   if (!no_quorum.empty())
-    out.push_back({Level::kProblem, "zookeeper_no_quorum", "", {{"addresses", boost::json::value_from(no_quorum)}}});
+    out.push_back(Finding::problem("zookeeper_no_quorum", "", {{"addresses", boost::json::value_from(no_quorum)}}));
 }
 
 void diagnose_brokers(const ClusterStatus& s, Findings& out) {
   const auto add = [&](const char* code, boost::json::object arguments) {
-    out.push_back({Level::kProblem, code, "", std::move(arguments)});
+    out.push_back(Finding::problem(code, "", std::move(arguments)));
   };
   if (!s.controller_error.empty()) add("controller_failing", {{"error", s.controller_error}, {"broker", s.controller}});
   if (s.controller < 0) add("no_controller", {});
@@ -200,11 +198,9 @@ void add_leftovers(const ClusterStatus& s, Findings& out) {
   }
   if (!displaced.empty()) out.push_back(partitions_finding(Level::kWarning, "leaders_not_preferred", displaced, {}));
   if (s.left_throttles.brokers.empty() || !s.reassigning.empty()) return;
-  out.push_back({Level::kWarning,
-                 "throttle_left",
-                 "",
-                 {{"brokers", boost::json::value_from(s.left_throttles.brokers)},
-                  {"topic_count", s.left_throttles.topics.size()}}});
+  out.push_back(Finding::warning("throttle_left", "",
+                                 {{"brokers", boost::json::value_from(s.left_throttles.brokers)},
+                                  {"topic_count", s.left_throttles.topics.size()}}));
 }
 
 boost::json::array broker_health_json(const ClusterStatus& s) {
@@ -248,7 +244,7 @@ Findings find_warnings(const ClusterStatus& status) {
   const auto unreplicated = [](const auto& p) { return p.second.replicas.size() == 1; };
   if (brokers > 1 && offsets != status.topics.end() && std::ranges::any_of(offsets->second.partitions, unreplicated)) {
     out.push_back(
-        {Level::kWarning, "offsets_unreplicated", "", {{"count", brokers}, {"factor", std::min<size_t>(brokers, 3)}}});
+        Finding::warning("offsets_unreplicated", "", {{"count", brokers}, {"factor", std::min<size_t>(brokers, 3)}}));
   }
   add_leftovers(status, out);
   for (const LogDirHealth& dir : status.log_dirs) {
@@ -276,7 +272,7 @@ std::optional<Finding> diagnose_unrelated_zookeepers(const std::vector<ZooKeeper
   for (const ZooKeeperHealth& server : servers) {
     if (!server.mode.empty()) modes.push_back(fmt::format("{} ({})", server.address, server.mode));
   }
-  return Finding{Level::kProblem, "zookeepers_unrelated", "", {{"servers", boost::json::value_from(modes)}}};
+  return Finding::problem("zookeepers_unrelated", "", {{"servers", boost::json::value_from(modes)}});
 }
 
 bool can_identify_ensemble(const std::vector<ZooKeeperHealth>& servers) {
@@ -289,10 +285,8 @@ Finding foreign_zookeeper_finding(const std::string& connect, const std::string&
 
 std::optional<Finding> diagnose_permissions(const MissingPermissions& missing) {
   if (!missing.cluster && !missing.topics && !missing.groups) return std::nullopt;
-  return Finding{Level::kProblem,
-                 "describe_denied",
-                 "",
-                 {{"cluster", missing.cluster}, {"topics", missing.topics}, {"groups", missing.groups}}};
+  return Finding::problem("describe_denied", "",
+                          {{"cluster", missing.cluster}, {"topics", missing.topics}, {"groups", missing.groups}});
 }
 
 Findings diagnose_offline_partitions(const std::vector<OfflinePartition>& partitions) {
@@ -348,11 +342,9 @@ std::optional<Finding> diagnose_coordinators(const ClusterStatus& status) {
     add_awaited_brokers(status, p, down);
   }
   if (offline == 0) return std::nullopt;
-  return Finding{
-      Level::kProblem,
-      "coordinators_offline",
-      "",
-      {{"count", offline}, {"total", topic->second.partitions.size()}, {"brokers", boost::json::value_from(down)}}};
+  return Finding::problem(
+      "coordinators_offline", "",
+      {{"count", offline}, {"total", topic->second.partitions.size()}, {"brokers", boost::json::value_from(down)}});
 }
 
 std::map<BrokerId, BrokerLoad> broker_loads(const ClusterStatus& status) {
