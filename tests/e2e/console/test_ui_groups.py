@@ -7,7 +7,9 @@ import confluent_kafka
 import pytest
 
 import kzlib
+from kzlib.kafka import kafkawire
 from kzlib.kafka.cluster import Cluster
+from kzlib.scenarios import consumer_protocol, flapping_member
 from kzlib.tools import console
 from kzlib.tools.terminal import Terminal
 
@@ -52,9 +54,9 @@ def open_transaction(bootstrap, topic, **more):
 
 
 @contextlib.contextmanager
-def member(cluster, topic, name="worker", **settings):
+def member(cluster, topic):
     """A member of the group `topic` that commits nothing."""
-    settings = {"enable.auto.commit": False, "auto.offset.reset": "earliest", "client.id": name, **settings}
+    settings = {"enable.auto.commit": False, "auto.offset.reset": "earliest"}
     consumer = confluent_kafka.Consumer({"bootstrap.servers": cluster.bootstrap, "group.id": topic, **settings})
     consumer.subscribe([topic])
     with contextlib.closing(consumer):
@@ -186,33 +188,31 @@ def test_a_reset_names_a_partition_that_does_not_exist(cluster, api, topic):
     cluster.tool(*reset, topic, "--to", "2024-05-01 16:30:45", check=0)
 
 
-def test_a_group_that_keeps_rebalancing(cluster, api, topic):
-    def warnings(status):
-        return [
-            w["arguments"] for w in status["warnings"] if w["code"] == "group_rebalancing" and topic in w["warning"]
-        ]
+def test_a_group_that_keeps_rebalancing(cluster, topic):
+    flapping_member.check(cluster.kz, cluster.bootstrap, topic)
 
-    def settle(*members):
-        def is_settled():
-            for each in members:
-                each.poll(0.05)
-            return [len(each.assignment()) for each in members] == [2 // len(members)] * len(members)
 
-        kzlib.wait_for(f"{len(members)} members", is_settled)
+def test_a_member_that_keeps_leaving_under_the_consumer_protocol(kz, tmp_path):
+    dev = kzlib.Dev(kz, tmp_path, properties=consumer_protocol.OPEN_AUTHORIZER).start()
+    with contextlib.ExitStack() as stack:
+        stack.callback(dev.stop)
+        dev.create_topic("t")
+        dev.tool("consumer-groups", "--describe", "--group", "g")  # creates __consumer_offsets
+        connection = stack.enter_context(contextlib.closing(kafkawire.Connection(dev.port)))
+        consumer_protocol.join(connection, "g", "steady", "t")
+        for name in "abc":
+            assert flapping_member.rebalance_warnings(printed(dev, "status"), "g") == []
+            consumer_protocol.join(connection, "g", name, "t")
+            connection.ask("ConsumerGroupHeartbeat", 1, GroupId="g", MemberId=name, MemberEpoch=-1)
+        api = console.Api(console.dev_url(dev))
+        kzlib.wait_for("the overview", lambda: flapping_member.rebalance_warnings(api.get("status"), "g"))
+        assert "group g keeps rebalancing: a member has left 3 times" in dev.tool("lag", "g", check=0).stderr
 
-    cluster.create_topic(topic, 2)
-    settings = {"heartbeat.interval.ms": 100}
-    with member(cluster, topic, "steady", **settings) as steady:
-        settle(steady)
-        for _ in range(3):
-            assert warnings(printed(cluster, "status")) == []
-            with member(cluster, topic, "flapping", **settings) as flapping:
-                settle(steady, flapping)
-            settle(steady)
-        [found] = warnings(printed(cluster, "status"))
-        assert (found["group"], found["member"], found["count"]) == (topic, "flapping on 127.0.0.1", 3)
-        assert f"group {topic} keeps rebalancing" in cluster.tool("lag", topic, check=0).stderr
-        kzlib.wait_for("the overview", lambda: warnings(api.get("status")))
+        deny = "--deny-principal", "User:ANONYMOUS", "--operation", "Read"
+        allow = "--allow-principal", "User:ANONYMOUS"
+        dev.tool("acls", "--add", "--topic", "__consumer_offsets", *deny, check=0)
+        dev.tool("acls", "--add", "--topic", "__consumer_offsets", *allow, "--operation", "Describe", check=0)
+        kzlib.wait_for("silence without the permission", lambda: dev.tool("lag", "g", check=0).stderr == "")
 
 
 def test_transactions_while_a_partition_and_the_coordinator_are_offline(kz, tmp_path):

@@ -244,7 +244,7 @@ def test_lag_marks_estimates_and_uncommitted_partitions(dev, topic):
         check=0,
     )  # fmt: skip
     rows = [line.split()[1:5] for line in dev.tool("lag", topic, check=0).stdout.splitlines()[1:]]
-    assert rows == [["0", "0", "1500", "~1500"], ["1", "-", "0", "-"]]
+    assert rows == [["0", "0", "1500", "~1500"], ["1", "-", "0", "0"]]
     (summary,) = (g for g in json.loads(dev.tool("lag", "-o", "json", check=0).stdout) if g["group"] == topic)
     assert (summary["lag"], summary["lag_estimated"], summary["uncommitted"]) == (1500, True, 1)
 

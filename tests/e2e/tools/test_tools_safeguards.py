@@ -347,7 +347,7 @@ def test_group_without_commits_is_not_shown_as_caught_up(dev, topic, tmp_path):
     try:
         kzlib.wait_for("the record", lambda: "a\n" in reader.output())
         assert [g["lag"] for g in json.loads(dev.tool("lag", "-o", "json", check=0).stdout) if g["group"] == topic] == [
-            None
+            1
         ]
     finally:
         reader.kill()

@@ -121,7 +121,9 @@ def check_tools_and_console(kz, port, directory):
         ] == [group, "a", "one", "/127.0.0.1", "shop", "2", f"{topic}(0,1)"]
         assert [row["consumer_id"] for row in describe()] == ["a", "a"] and sum(row["lag"] for row in describe()) == 3
         assert [(row["members"], row["lag"]) for row in rows("lag") if row["group"] == group] == [(1, 3)]
-        assert {"group": group, "state": "Stable", "lag": 3} in rows("status", check=None)["groups"]
+        assert {"group": group, "state": "Stable", "lag": 3, "lag_estimated": False} in rows("status", check=None)[
+            "groups"
+        ]
         detail = api.get("group", group=group)
         assert (detail["type"], detail["lag"], detail["members"]) == ("Consumer", 3, [member])
         assert api.get("group", group="modern-not")["type"] == "Classic"
