@@ -165,7 +165,7 @@ enum class AbortedRecords : uint8_t { kCounted, kSkipped };
 int64_t count_records(PartitionLog& log, std::optional<Offset> committed, AbortedRecords aborted, int64_t enough) {
   admin::UnreadRecords unread(committed, log.log_start_offset(), log.log_end_offset());
   client::RecordReader reader(false);
-  while (unread.position < unread.end) {
+  while (unread.position < unread.end && unread.counted <= enough) {
     const auto read = log.read_committed(unread.position, kLagReadBytes, unread.end, ReadLimit::kAtLeastOneBatch);
     if (!read) break;
     const auto records = read_into_memory(read->records);
@@ -174,7 +174,7 @@ int64_t count_records(PartitionLog& log, std::optional<Offset> committed, Aborte
     client::FetchedChunk chunk{{}, *records, unread.position, next, aborted == AbortedRecords::kSkipped, {}};
     for (const AbortedTxn& txn : read->aborted) chunk.aborted.emplace_back(txn.producer_id, txn.first_offset);
     std::ranges::sort(chunk.aborted, {}, &std::pair<int64_t, Offset>::second);
-    if (next == chunk.from || !unread.count(reader, chunk, [&] { return unread.counted <= enough; })) break;
+    if (next == chunk.from || !unread.count(reader, chunk, [] { return true; })) break;
   }
   return unread.lag();
 }
