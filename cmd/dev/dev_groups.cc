@@ -1,7 +1,7 @@
 #include "cmd/dev/dev_groups.h"
 
 #include "cmd/dev/cluster/dev_broker.h"
-#include "core/admin/browse/record_lag.h"
+#include "core/admin/record_lag.h"
 #include "core/broker/group/coordinator.h"
 #include "core/kafka/consumer_protocol.h"
 #include "core/text/join.h"

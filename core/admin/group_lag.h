@@ -1,5 +1,5 @@
 // Fetches the committed offsets of consumer groups and the ends of their partitions. kafka-consumer-groups.sh prints
-// the difference as the lag. Everything else shows the lag in records; see browse/record_lag.h.
+// the difference as the lag. Everything else shows the lag in records; see record_lag.h.
 #pragma once
 #include <boost/json/value_from.hpp>
 #include <cstdint>

@@ -5,7 +5,7 @@
 #include <utility>
 #include <variant>
 
-#include "core/admin/browse/partition_fetcher.h"
+#include "core/admin/partition_fetcher.h"
 #include "core/admin/records.h"
 #include "core/admin/transactions.h"
 #include "core/kafka/internal_topics.h"

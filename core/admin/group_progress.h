@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "core/admin/browse/record_lag.h"
+#include "core/admin/record_lag.h"
 #include "core/kafka/storage_format/group_records.h"
 
 namespace kz::admin {

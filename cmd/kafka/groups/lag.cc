@@ -18,8 +18,8 @@
 #include "cmd/kafka/common/left_out.h"
 #include "cmd/kafka/groups/consumer_groups.h"
 #include "cmd/process/logging.h"
-#include "core/admin/browse/record_lag.h"
 #include "core/admin/diagnosis.h"
+#include "core/admin/record_lag.h"
 #include "core/text/duration.h"
 
 namespace kz::cmd {

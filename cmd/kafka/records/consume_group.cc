@@ -9,7 +9,7 @@
 #include "cmd/kafka/records/record_source.h"
 #include "cmd/kafka_client/grant_hint.h"
 #include "cmd/process/end_signal.h"
-#include "core/admin/browse/partition_fetcher.h"
+#include "core/admin/partition_fetcher.h"
 #include "core/text/join.h"
 
 namespace kz::cmd {

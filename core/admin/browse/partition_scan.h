@@ -13,8 +13,8 @@
 #include <optional>
 
 #include "core/admin/browse/cursor.h"
-#include "core/admin/browse/partition_fetcher.h"
 #include "core/admin/browse/record.h"
+#include "core/admin/partition_fetcher.h"
 
 namespace kz::admin {
 

@@ -9,9 +9,9 @@
 #include <set>
 
 #include "core/admin/browse/chunk_scan.h"
-#include "core/admin/browse/partition_fetcher.h"
 #include "core/admin/browse/partition_scan.h"
 #include "core/admin/browse/topic_offsets.h"
+#include "core/admin/partition_fetcher.h"
 #include "core/admin/retries.h"
 #include "core/base/saturating_add.h"
 

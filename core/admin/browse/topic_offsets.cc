@@ -4,6 +4,8 @@
 
 #include <utility>
 
+#include "core/admin/partition_fetcher.h"
+
 namespace kz::admin {
 
 Task<AdminResult<Topics>> require_topic(Client& client, std::string topic, std::vector<int32_t> partitions) {
@@ -56,15 +58,6 @@ Task<AdminResult<OffsetsByPartition>> require_offsets(Client& client, ListOffset
     offsets.emplace(tp.partition, *result->second);
   }
   co_return std::move(offsets);
-}
-
-AdminError read_error(const TopicPartition& tp, AdminError error) {
-  error.message = error.kafka_error == kafka::ErrorCode::kTopicAuthorizationFailed
-                      ? fmt::format("the user lacks the Read permission on topic '{}'", tp.topic)
-                  : error.message.contains(tp.text() + " ")
-                      ? error.message
-                      : fmt::format("cannot read {}: {}", tp.text(), error.message);
-  return error;
 }
 
 }  // namespace kz::admin

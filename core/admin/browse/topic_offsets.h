@@ -16,7 +16,5 @@ Task<AdminResult<Topics>> require_topic(Client& client, std::string topic, std::
 Task<AdminResult<Topics>> await_topic(Client& client, std::string topic, std::vector<int32_t> partitions);
 // Like list_offsets() for partitions of one topic, but fails if any of them fails.
 Task<AdminResult<OffsetsByPartition>> require_offsets(Client& client, ListOffsetsOptions options);
-// Returns the error with a message that names the partition.
-AdminError read_error(const TopicPartition& tp, AdminError error);
 
 }  // namespace kz::admin

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "cmd/ui/api/handlers/handlers.h"
-#include "core/admin/browse/record_lag.h"
 #include "core/admin/offset_reset.h"
+#include "core/admin/record_lag.h"
 #include "core/broker/topic_name.h"
 #include "core/kafka/internal_topics.h"
 #include "core/text/text.h"

@@ -6,8 +6,8 @@
 #include <memory>
 
 #include "core/admin/browse/produce_records.h"
-#include "core/admin/browse/record_lag.h"
 #include "core/admin/browse/topic_offsets.h"
+#include "core/admin/record_lag.h"
 #include "core/kafka/message/describe_groups.h"
 #include "core/kafka/message/offset_fetch.h"
 #include "core/kafka/message/produce.h"

@@ -24,6 +24,9 @@ namespace kz::admin {
 // The largest uncompressed record batch that is decoded. It bounds the memory that a compression bomb can take.
 inline constexpr size_t kUncompressedBatchBytesMax = size_t{128} << 20;
 
+// Returns the error with a message that names the partition.
+AdminError read_error(const TopicPartition& tp, AdminError error);
+
 struct FetchTarget {
   TopicPartition tp{};
   Offset offset = 0;

@@ -1,4 +1,4 @@
-#include "core/admin/browse/record_lag.h"
+#include "core/admin/record_lag.h"
 
 #include <algorithm>
 #include <boost/json.hpp>
@@ -6,7 +6,7 @@
 #include <set>
 #include <utility>
 
-#include "core/admin/browse/partition_fetcher.h"
+#include "core/admin/partition_fetcher.h"
 #include "core/admin/records.h"
 #include "core/base/saturating_add.h"
 

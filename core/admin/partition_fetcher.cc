@@ -1,11 +1,10 @@
-#include "core/admin/browse/partition_fetcher.h"
+#include "core/admin/partition_fetcher.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <map>
 
-#include "core/admin/browse/topic_offsets.h"
 #include "core/admin/cluster.h"
 #include "core/admin/retries.h"
 #include "core/kafka/message/fetch.h"
@@ -85,6 +84,15 @@ void read_fetched_partition(const kafka::FetchResponse::PartitionData& data, boo
 }
 
 }  // namespace
+
+AdminError read_error(const TopicPartition& tp, AdminError error) {
+  error.message = error.kafka_error == kafka::ErrorCode::kTopicAuthorizationFailed
+                      ? fmt::format("the user lacks the Read permission on topic '{}'", tp.topic)
+                  : error.message.contains(tp.text() + " ")
+                      ? error.message
+                      : fmt::format("cannot read {}: {}", tp.text(), error.message);
+  return error;
+}
 
 Task<AdminResult<void>> PartitionFetcher::refresh() {
   const auto cluster = co_await describe_cluster(client_);  // updates the addresses of the brokers
