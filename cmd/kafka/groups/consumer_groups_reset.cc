@@ -253,14 +253,13 @@ Done apply_reset(Tool& tool, const ResetPlan& plan) {
 std::expected<int, ToolError> reset_group_offsets(Tool& tool) {
   KZ_TRY(const PlannedReset plan, plan_reset(tool));
   if (const std::string action = reset_action(plan.offsets); tool.options.has("execute") && !action.empty()) {
-    const bool asks = tool.invocation.by_own_name() && !tool.options.has("yes") && isatty(0) == 1 && isatty(2) == 1;
-    if (asks) {
+    if (tool.asks()) {
       tool.out.flush();
       Output terminal(STDERR_FILENO);
       print_reset_rows(terminal, Format::kTable, plan.groups);
     }
     if (const auto status = tool.confirm(action)) return *status;
-    if (asks) {
+    if (tool.asks()) {
       const auto verified = tool.session.run(admin::verify_offset_reset, plan.groups);
       if (!verified) return std::unexpected(message_only_error(verified.error().message, "run the command again"));
     }
