@@ -46,6 +46,7 @@ Status LockedDirectories::check(const std::string& path) const {
 }
 
 bool is_locked(const std::string& file) {
+  assert_may_block(file);
   const FileDescriptor fd(::open(file.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
   if (!fd) return false;
   struct flock whole{};
