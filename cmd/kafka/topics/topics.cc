@@ -138,7 +138,9 @@ std::expected<int, ToolError> run_topic_alter(Tool& tool, const TopicOptions& op
   const std::vector<std::string> names = admin::topic_names(topics);
   KZ_TRY(auto plan, tool.session.run(admin::plan_add_partitions, {names, *options.partitions, options.assignment}));
   if (tool.options.has("dry-run")) KZ_RETURN_IF_ERROR(tool.session.run(admin::validate_add_partitions, plan));
-  if (const auto status = tool.confirm(add_partitions_action_text(names, *options.partitions))) return *status;
+  std::set<size_t> counts;
+  for (const auto& topic : topics) counts.insert(topic.second.partitions.size());
+  if (const auto status = tool.confirm(add_partitions_action_text(names, counts, *options.partitions))) return *status;
   KZ_RETURN_IF_ERROR(tool.session.run(admin::add_partitions, std::move(plan)));
   tool.session.wait(admin::await_topics, names, static_cast<size_t>(*options.partitions));
   return 0;

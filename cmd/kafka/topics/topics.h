@@ -63,7 +63,8 @@ void warn_of_name_collisions(Output& out, const std::string& name);
 ToolError no_such_topic(const std::string& pattern);
 // The action texts for CommandContext::confirm().
 std::string delete_action_text(const std::vector<std::string>& topics);
-std::string add_partitions_action_text(const std::vector<std::string>& topics, int32_t partitions);
+std::string add_partitions_action_text(const std::vector<std::string>& topics, const std::set<size_t>& counts_now,
+                                       int32_t partitions);
 
 // Runs an action ("list", "create" and so on) with --zookeeper (topics_zk.cc).
 std::expected<int, ToolError> run_topics_zk(const std::string& connect, const std::string& action,

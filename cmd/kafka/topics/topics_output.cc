@@ -84,9 +84,10 @@ std::string delete_action_text(const std::vector<std::string>& topics) {
   return "delete " + topic_list_text(topics) + " with all records";
 }
 
-std::string add_partitions_action_text(const std::vector<std::string>& topics, int32_t partitions) {
-  return "increase " + topic_list_text(topics) + " to " + std::to_string(partitions) +
-         " partitions, which cannot be undone";
+std::string add_partitions_action_text(const std::vector<std::string>& topics, const std::set<size_t>& counts_now,
+                                       int32_t partitions) {
+  return "increase " + topic_list_text(topics) + " from " + join(counts_now, " or ") + " to " +
+         std::to_string(partitions) + " partitions, which cannot be undone";
 }
 
 }  // namespace kz::cmd

@@ -139,7 +139,12 @@ class ZkTopics {
   std::expected<int, ToolError> alter() {
     KZ_TRY(auto topics, existing());
     if (options_.partitions && !topics.empty() && !dry_run()) {
-      if (const auto status = context_.confirm(add_partitions_action_text(topics, *options_.partitions)))
+      std::set<size_t> counts;
+      for (const auto& t : topics) {
+        KZ_TRY(const auto node, zk_.topic(t));
+        if (node) counts.insert(node->partitions.size());
+      }
+      if (const auto status = context_.confirm(add_partitions_action_text(topics, counts, *options_.partitions)))
         return *status;
     }
     for (const auto& t : topics) {
@@ -306,7 +311,8 @@ class ZkTopics {
       for (const auto& b : brokers) available.push_back(b.id);
       if (auto e = broker::check_added_assignment(added, first.size(), available); !e.ok()) return api_error(e);
     }
-    if (dry_run() && context_.confirm(add_partitions_action_text({t}, *options_.partitions))) return true;
+    if (dry_run() && context_.confirm(add_partitions_action_text({t}, {node->partitions.size()}, *options_.partitions)))
+      return true;
     for (auto& [index, ids] : added) node->partitions[index].replicas = ids;
     const std::string json = zkdata::encode_topic(*node);
     const KeeperCode code = zk_.set(path, json, version);
