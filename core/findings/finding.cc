@@ -109,8 +109,6 @@ class WordingExpander {
 
 }  // namespace
 
-std::string command_text(const CommandWords& command) { return join(command, " ", shell_quote_for_display); }
-
 const char* level_name(Level level) {
   return level == Level::kProblem ? "problem" : level == Level::kWarning ? "warning" : "note";
 }

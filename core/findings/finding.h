@@ -10,13 +10,10 @@
 #include <vector>
 
 #include "core/base/failure.h"
+#include "core/text/command_words.h"
 
 namespace kz {
 
-// A command line, unquoted: {"kz", "decommission", "2"}.
-using CommandWords = std::vector<std::string>;
-// Joins the words, quoted for a shell.
-std::string command_text(const CommandWords& command);
 // Lets a renderer append words to each command of a remedy, such as those that select the cluster. May be empty.
 using CompleteCommand = std::function<void(CommandWords&)>;
 

@@ -11,9 +11,9 @@ namespace kz {
 // A command line, unquoted: {"kz", "decommission", "2"}.
 using CommandWords = std::vector<std::string>;
 
-// Joins the words, quoted for a shell, and puts them between backticks.
-inline std::string quoted_command(const CommandWords& command) {
-  return "`" + join(command, " ", shell_quote_for_display) + "`";
-}
+// Joins the words, quoted for a shell.
+inline std::string command_text(const CommandWords& command) { return join(command, " ", shell_quote_for_display); }
+// The same between backticks.
+inline std::string quoted_command(const CommandWords& command) { return "`" + command_text(command) + "`"; }
 
 }  // namespace kz
