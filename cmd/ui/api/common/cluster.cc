@@ -8,6 +8,7 @@
 #include "cmd/process/tool_runtime.h"
 #include "core/admin/diagnosis.h"
 #include "core/base/backoff.h"
+#include "core/client/peer_hint.h"
 #include "core/text/escape.h"
 #include "core/text/host_port.h"
 #include "core/text/text.h"
@@ -298,10 +299,24 @@ Task<ApiResult<std::shared_ptr<client::ZkClient>>> Cluster::zookeeper() {
     config.connection_timeout_ms = kProbeTimeoutMs;
     config.fail_queued = true;
     zookeeper_ = std::make_shared<client::ZkClient>(std::move(config), zookeeper_connector_, reactor_, rng_);
+    zookeeper_->set_bad_peer([this](const std::string& peer, Error why, const std::string& first_bytes) {
+      session_failure_ = client::zookeeper_peer_hint(peer, why, first_bytes);
+    });
     zookeeper_->start();
   }
   session_used_ = true;
   const std::shared_ptr<client::ZkClient> session = zookeeper_;
+  if (!session->connected()) {
+    const std::string root = "/";
+    const auto reached = co_await admin::stat_znode(*session, root, false);
+    const zk::KeeperCode code = admin::znode_code(reached);
+    if (!reached && code != zk::KeeperCode::kNoNode && code != zk::KeeperCode::kNoAuth) {
+      ApiError error = reached.error();
+      if (error.hint.empty()) error.hint = session_failure_;
+      co_return std::unexpected(std::move(error));
+    }
+  }
+  session_failure_.clear();
   if (!settings.zookeeper.connect.empty()) co_return session;
   // Checked for each request, because the session may have moved to another server.
   const std::string id = read_kafka_.cluster().id;

@@ -115,6 +115,7 @@ class Cluster {
   SchemaStore schemas_;
   std::shared_ptr<client::ZkClient> zookeeper_;
   std::string session_connect_;  // the connect string of zookeeper_
+  std::string session_failure_;  // why the last attempt to connect failed; may be empty
   bool session_used_ = false;
   std::optional<admin::LogSample> last_sample_;
   Cached<bool> reachable_;
