@@ -1,16 +1,12 @@
 """Logins, roles, several clusters, and the console behind a proxy."""
 
-import contextlib
-import http.client
-import http.server
 import re
-import threading
-import urllib.parse
 
 from playwright.sync_api import expect
 
 import kzlib
 from kzlib.tools import console
+from proxy import reverse_proxy
 
 CHANGES = re.compile(
     "Create|Delete|Edit|Add|Reset|Reassign|Set quota|Clear throttles|Elect|Change|Produce|Resend|Stop|Kill"
@@ -85,43 +81,6 @@ def test_read_only_with_two_clusters(cluster, start_console, open_tab):
     ui.fill({"Cluster": "archive"})
     expect(ui.page).to_have_url(re.compile("#/archive/topics$"))
     expect(ui.rows("Topics")).to_have_count(0)
-
-
-@contextlib.contextmanager
-def reverse_proxy(port, prefix, upstream):
-    """Forwards the paths below `prefix` without it, and replaces the Host header, as nginx does by default."""
-
-    class Handler(http.server.BaseHTTPRequestHandler):
-        def forward(self):
-            if not self.path.startswith(prefix):
-                return self.send_error(404)
-            with (
-                contextlib.suppress(OSError),
-                contextlib.closing(http.client.HTTPConnection(urllib.parse.urlparse(upstream).netloc)) as connection,
-            ):
-                connection.request(
-                    self.command,
-                    self.path[len(prefix) - 1 :],
-                    self.rfile.read(int(self.headers.get("Content-Length", 0))) or None,
-                    {name: value for name, value in self.headers.items() if name != "Host"},
-                )
-                response = connection.getresponse()
-                self.send_response_only(response.status)
-                for name, value in response.getheaders():
-                    if name.lower() not in ("transfer-encoding", "connection"):
-                        self.send_header(name, value)
-                self.end_headers()
-                while chunk := response.read1():
-                    self.wfile.write(chunk)
-
-        do_GET = do_POST = forward
-
-    with http.server.ThreadingHTTPServer(("127.0.0.1", port), Handler) as server:
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        try:
-            yield
-        finally:
-            server.shutdown()
 
 
 def test_behind_the_sub_path_of_a_proxy(cluster, new_topic, start_console, open_tab):

@@ -123,6 +123,10 @@ def test_a_listing_keeps_its_rows_beside_an_unreadable_child(dev):
         zk_cli(dev, "create", path, "x")
     zk_cli(dev, "create", "/listed/secret", "x", "ip:192.0.2.1:cdrwa")
     rows = json.loads(zk_cli(dev, "ls", "/listed", "-o", "json").stdout)
-    assert [(row["path"], row["version"]) for row in rows] == [("/listed/a", 0), ("/listed/secret", None), ("/listed/z", 0)]
+    assert [(row["path"], row["version"]) for row in rows] == [
+        ("/listed/a", 0),
+        ("/listed/secret", None),
+        ("/listed/z", 0),
+    ]
     tree = zk_cli(dev, "ls", "-R", "/listed", "-o", "json", check=1)
     assert len(json.loads(tree.stdout)) == 5 and "/listed/secret" in tree.stderr

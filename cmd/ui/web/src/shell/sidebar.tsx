@@ -70,15 +70,17 @@ export function Sidebar({ clusters, cluster, active, onSkip }: Props) {
         {t("All clusters")}
       </a>
       <footer>
-        {login_required && (
+        {user && (
           <div class="row account">
             <Icon name="user" />
             <span class="grow truncate">{user}</span>
-            <IconButton
-              icon="logout"
-              label={t("Log out")}
-              onClick={() => logOut().catch((error: Error) => showToast(error.message, "bad"))}
-            />
+            {login_required && (
+              <IconButton
+                icon="logout"
+                label={t("Log out")}
+                onClick={() => logOut().catch((error: Error) => showToast(error.message, "bad"))}
+              />
+            )}
           </div>
         )}
         <Preferences />
