@@ -4,7 +4,6 @@
 
 #include "cmd/cli/command_line.h"
 #include "cmd/kafka/common/value_errors.h"
-#include "cmd/kafka/partitions/rebalance_output.h"
 #include "cmd/process/logging.h"
 #include "cmd/process/wait_policy.h"
 #include "cmd/tool/java_text.h"
@@ -72,7 +71,7 @@ class ReassignActions {
     put_current_assignment(out_, own_name() ? basis : plan.current);
     if (options_.has("dry-run")) KZ_RETURN_IF_ERROR(preview_log_dir_moves(plan.log_dirs));
     if (const auto status = confirm_moves(tool_, plan)) return *status;
-    if (confirms_on_terminal(tool_)) {  // the cluster may have changed while the question was open
+    if (tool_.asks()) {  // the cluster may have changed while the question was open
       KZ_TRY(plan, checked(session_.run(admin::plan_reassignment, options)));
       for (const auto& [tp, now] : plan.basis()) {
         if (now != basis.at(tp) && now != plan.proposed.at(tp)) return admin::replicas_changed(tp, basis.at(tp), now);
@@ -323,7 +322,7 @@ ToolError reassignment_error(const admin::AdminError& error) {
 std::optional<int> confirm_moves(CommandContext& context, const admin::ReassignmentPlan& plan) {
   const bool dry_run = context.options.has("dry-run");
   for (const auto& [tp, replicas] : plan.proposed) {
-    if (!dry_run && !confirms_on_terminal(context)) break;
+    if (!dry_run && !context.asks()) break;
     context.out.line(fmt::format("Would move {} from {} to {}", tp.text(), plan.current_text(tp), join(replicas, ",")));
   }
   if (dry_run) return 0;

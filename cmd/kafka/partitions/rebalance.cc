@@ -185,7 +185,7 @@ std::expected<int, ToolError> plan_and_run(Tool& tool, admin::RebalanceOptions o
     tool.print_notice("Nothing to move.");
     status = 0;
   }
-  if (!status && confirms_on_terminal(tool)) {  // the cluster may have changed while the question was open
+  if (!status && tool.asks()) {  // the cluster may have changed while the question was open
     options.approved = {plan->moves, plan->unfinished_run};
     plan = tool.session.run(admin::plan_rebalance, options);
     if (!plan) return std::unexpected(plan_error_with_hint(plan.error()));

@@ -48,11 +48,6 @@ void print_broker_changes(CommandContext& context, const std::vector<admin::Brok
 
 std::string partition_count_text(int64_t count) { return fmt::format("{} partition{}", count, count == 1 ? "" : "s"); }
 
-bool confirms_on_terminal(const CommandContext& context) {
-  return context.invocation.by_own_name() && !context.options.has("yes") && isatty(STDIN_FILENO) != 0 &&
-         isatty(STDERR_FILENO) != 0;
-}
-
 void print_rebalance_plan(CommandContext& context, const admin::RebalancePlan& plan) {
   if (!plan.moves.empty()) {
     print_planned_moves(context, plan.moves);

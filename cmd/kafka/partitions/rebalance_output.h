@@ -12,9 +12,6 @@ namespace kz::cmd {
 // "1 partition" or "2 partitions".
 std::string partition_count_text(int64_t count);
 
-// Whether CommandContext::confirm() asks a question, unless this is a dry run.
-bool confirms_on_terminal(const CommandContext& context);
-
 // Prints the moves and the load of each broker before and after them, as tables.
 void print_rebalance_plan(CommandContext& context, const admin::RebalancePlan& plan);
 // Prints a notice for skipped partitions, full disks and an earlier run.
