@@ -1,6 +1,6 @@
 import type { Schema } from "../api/types";
 import { t } from "../i18n";
-import { wordFinding } from "../i18n/findings";
+import { wordFinding } from "../api/findings";
 import { Badge, Prose, type Tone } from "./display";
 
 type Finding = Schema<"Finding">;

@@ -1,7 +1,7 @@
 // Words a finding in the user's language. The server sends the English; the Chinese is built from the code and the arguments.
-import { language } from ".";
-import type { Schema } from "../api/types";
-import { findingsZh } from "./findings.zh";
+import { language } from "../i18n";
+import type { Schema } from "./types";
+import { findingsZh } from "../i18n/findings.zh";
 
 type Finding = Schema<"Finding">;
 
