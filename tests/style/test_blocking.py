@@ -22,6 +22,7 @@ CHECK = re.compile(r"\b(?:assert_may_block|Krb5Session::open|retry_open)\(")
 EXCEPTIONS = {
     ("cmd/environment/system_properties.cc", "getpwuid("): "at startup",
     ("cmd/server/common/zookeeper_environment.cc", "getpwuid("): "only in ZooKeeper, whose reactor has no such rule",
+    ("cmd/server/kafka/session_watchdog.cc", "::open("): "/dev/null, in a process of its own",
     ("cmd/server/node_storage.cc", "filesystem::permissions("): "at startup",
     ("cmd/server/zookeeper/dynamic_config_files.cc", "filesystem::status("): "only in ZooKeeper",
     ("cmd/server/zookeeper/dynamic_config_files.cc", "filesystem::weakly_canonical("): "only in ZooKeeper",
