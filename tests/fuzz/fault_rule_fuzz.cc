@@ -13,7 +13,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace kz::dev;
   const std::string_view text(reinterpret_cast<const char*>(data), size);
   for (auto input : {ui::Input::from_body(text), ui::Input::from_query(kz::net::parse_target(text).parameters)}) {
-    const auto rule = parse_rule(input);
+    const auto rule = parse_rule(input, "data");
     if (!rule) continue;
     KZ_ASSERT(rule->active() && rule->error.has_value() == (rule->error_code != 0));
     std::map<std::string, std::string> written;
@@ -23,7 +23,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
         written[field.key()] = value.is_string() ? std::string(value.get_string()) : json::serialize(value);
     }
     input = ui::Input::from_query(written);
-    const auto reread = parse_rule(input);
+    const auto reread = parse_rule(input, "data");
     KZ_ASSERT(reread && reread->to_json() == rule->to_json());
   }
 
