@@ -4,8 +4,7 @@
 import { createHash } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
-import { dirname, extname, join, resolve } from "node:path";
-import { fileURLToPath } from "node:url";
+import { extname, join, resolve } from "node:path";
 import { gzipSync } from "node:zlib";
 
 const CONTENT_TYPES = {
@@ -15,7 +14,7 @@ const CONTENT_TYPES = {
   ".svg": "image/svg+xml",
 };
 
-const source = dirname(fileURLToPath(import.meta.url));
+const source = import.meta.dirname;
 const directory = resolve(process.argv[2]);
 const esbuild = createRequire(join(directory, "package.json"))("esbuild");
 

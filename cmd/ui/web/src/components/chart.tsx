@@ -28,7 +28,7 @@ export const toPoints = <T extends { time_ms: number }>(samples: T[], value: (sa
 /** An area chart over time. It shows the latest value, or the one under the pointer. */
 export function Chart({ label, points, series, format }: Props) {
   const element = useRef<HTMLDivElement>(null);
-  const plot = useRef<uPlot>();
+  const plot = useRef<uPlot>(null);
   const [hovered, setHovered] = useState<number | null>();
   const currentTheme = theme.use();
   const data: uPlot.AlignedData = [points.map(({ time }) => time), points.map(({ value }) => value)];

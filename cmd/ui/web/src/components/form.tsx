@@ -63,7 +63,7 @@ interface TextProps extends Labeled<string> {
   autocomplete?: string;
 }
 
-export const TextField = ({ label, hint, onChange, autocomplete = "off", ...input }: TextProps) => (
+export const TextField = ({ label, hint, onChange, type, autocomplete = "off", ...input }: TextProps) => (
   <Field label={label} hint={hint}>
     {(id) => (
       <input
@@ -71,6 +71,8 @@ export const TextField = ({ label, hint, onChange, autocomplete = "off", ...inpu
         class="input"
         spellcheck={false}
         autocomplete={autocomplete}
+        // Preact has an attribute type for each kind of input, and none for a union of kinds.
+        type={type as "password"}
         {...input}
         onInput={(event) => onChange(event.currentTarget.value)}
       />
