@@ -4,6 +4,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 source tests/tools/maven.sh
+tests/tools/jdk.sh
 
 # Kafka Connect, its file connectors, and MirrorMaker 2. (Maven downloads Spring Boot when the test builds examples/spring-boot.)
 exclude=slf4j-reload4j maven connect-3.9.1 org.apache.kafka:connect-runtime:3.9.1 org.apache.kafka:connect-file:3.9.1 \

@@ -3,6 +3,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 tests/tools/peers.sh
+PATH=$PWD/build/peers/jdk/bin:$PATH
 libs=build/peers/kafka-3.4.0/libs
 newest=build/peers/kraft-3.9.1/libs
 tests/tools/renew_kafka_schema.py $newest build/peers/kraft-4.4.0/libs

@@ -6,6 +6,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 source tests/tools/maven.sh
+tests/tools/jdk.sh
 
 for release in 3.4.0 2.7.1; do
   exclude=slf4j-log4j12 maven kafka-$release org.apache.kafka:kafka_2.13:$release org.slf4j:slf4j-reload4j:1.7.36

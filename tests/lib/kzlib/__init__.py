@@ -7,12 +7,14 @@ from kzlib.apache import (
     JavaTools,
     Jvm,
     KraftBroker,
+    default_jdk_env,
     java_command,
     java_tool,
     kafka_classpath,
     log4j,
     log4j_jars,
     peers,
+    select_apache_jdk,
     zookeeper_classpath,
     zookeeper_tool,
 )
@@ -38,3 +40,5 @@ from kzlib.process import (
     strip_timestamps,
     wait_for,
 )
+
+select_apache_jdk()  # here, because the benchmarks and the soak tests run without pytest

@@ -16,6 +16,23 @@ ZOOKEEPER_RELEASE = "3.9.4"
 ALLOW_DIGEST_MD5 = "-Dzookeeper.fips-mode=false"  # for the clients and learners of Apache ZooKeeper 3.9.4
 ANY_SESSION_TIMEOUT = "maxSessionTimeout=600000\n"  # by default, ZooKeeper cuts a session's timeout to 20 ticks
 JVM_START_LIMIT = 5 * LIMIT  # seconds; a broker needs a few on an idle machine
+APACHE_JDK_BIN = (REPO / "build/peers/jdk/bin").resolve()  # chosen by tests/tools/jdk.sh
+
+
+def select_apache_jdk() -> None:
+    """Puts the JDK of Apache's releases first on PATH, for this process and its children. A child that imports kzlib
+    keeps what its parent has put before the JDK, such as the substitutes of plugins/jvm_guard.py."""
+    if APACHE_JDK_BIN.is_dir() and os.environ.get("KZ_APACHE_JDK_BIN") != str(APACHE_JDK_BIN):
+        os.environ["KZ_APACHE_JDK_BIN"] = str(APACHE_JDK_BIN)
+        os.environ["PATH"] = os.pathsep.join([str(APACHE_JDK_BIN), *os.get_exec_path()])
+
+
+def default_jdk_env() -> dict[str, str]:
+    """Returns the variables that undo select_apache_jdk(), for the examples and other programs that need Java 25."""
+    path = os.get_exec_path()
+    if "KZ_APACHE_JDK_BIN" in os.environ:
+        path.remove(str(APACHE_JDK_BIN))
+    return {"PATH": os.pathsep.join(path)}
 
 
 class Jvm:
@@ -49,11 +66,16 @@ def peers():
     return REPO / "build" / "peers"
 
 
+def require_apache_jdk() -> None:
+    assert APACHE_JDK_BIN.is_dir(), "The JDK 17 for Apache's releases is missing; run tests/tools/peers.sh"
+
+
 def kafka_classpath(release):
     libs = peers() / f"kafka-{release}" / "libs"
     if not libs.is_dir():
         libs = peers() / f"kraft-{release}" / "libs"  # 3.9 also runs with ZooKeeper
     assert libs.is_dir(), f"Apache Kafka {release} is missing; run tests/tools/peers.sh"
+    require_apache_jdk()
     return f"{libs}/*:{peers() / f'kafka-tools-{release}'}/libs/*"
 
 
@@ -139,6 +161,7 @@ def zookeeper_classpath(kind="apache"):
     assert libs.is_dir(), f"Apache ZooKeeper {release} is missing; run tests/tools/peers.sh"
     jline = peers() / "jline" / "libs"
     assert jline.is_dir(), "JLine is missing; run tests/tools/peers.sh"
+    require_apache_jdk()
     return f"{log4j('zookeeper-log4j', 'INFO', 'err', '[%t] %p %c{1} - %m').parent}:{libs}/*:{jline}/*"
 
 

@@ -114,6 +114,7 @@ def install(hosts, kafka, zookeeper):
     for number, host in enumerate(hosts, 1):
         for archive in archives:
             host.run("tar", "--no-same-owner", "-xC", "/", input=archive)
+        host.sh(f"mkdir -p /usr/local/bin; ln -sf {kzlib.apache.APACHE_JDK_BIN}/java /usr/local/bin")
         host.write(f"{ZOOKEEPER_DATA}/myid", f"{number}\n")
         files = {
             f"{KAFKA_HOME}/bin/kafka-server-start.sh": KAFKA_SERVER_START,
