@@ -153,7 +153,7 @@ site: packages-site ## Build the documentation as build/site/index.html, and che
 	@scripts/site.sh
 
 fmt: packages-lint ## Format the C++, Python and TypeScript sources
-	@git ls-files '*.h' '*.cc' | xargs clang-format-19 -i
+	@git ls-files '*.h' '*.cc' | xargs clang-format-22 -i
 	@scripts/ruff.sh format
 	@cd cmd/ui/web && npm ci --prefer-offline --silent && npm run --silent format
 

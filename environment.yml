@@ -4,11 +4,11 @@ channels:
   - conda-forge
   - nodefaults
 dependencies:
-  - gxx
-  - cmake>=3.25
+  - gxx>=16
+  - cmake>=4.4
   - ninja
   - pkg-config
-  - nodejs>=18
+  - nodejs>=26
   - cli11
   - krb5
   - libboost-devel>=1.81

@@ -6,7 +6,7 @@ if(NOT EXISTS ${CMAKE_SYSROOT})
   message(FATAL_ERROR "${CMAKE_SYSROOT} does not exist. Run `scripts/packages.sh arm64` on Debian 12.")
 endif()
 
-set(CMAKE_CXX_COMPILER clang++-19)
+set(CMAKE_CXX_COMPILER clang++-22)
 set(CMAKE_CXX_COMPILER_TARGET aarch64-linux-gnu)
 set(CMAKE_EXE_LINKER_FLAGS_INIT "-fuse-ld=lld -static-pie")  # the tests too, so that qemu needs no libraries
 set(CMAKE_CROSSCOMPILING_EMULATOR qemu-aarch64)

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Configures a CMake preset and builds targets in build/PRESET. The compiler is $CXX, or else that of the conda environment
-# if packages.sh has created one, or else the oldest installed Clang from version 19 on, or else CMake's default.
+# if packages.sh has created one, or else the oldest installed Clang from version 22 on, or else CMake's default.
 # build/kz links to the binary that the dev or optimized preset built last.
 # usage: build.sh PRESET TARGET...
 set -euo pipefail
@@ -48,7 +48,7 @@ done
 if [ "$preset" = arm64 ]; then
   unset CXX CXXFLAGS LDFLAGS  # they are for this machine; packaging/arm64.cmake names the cross compiler
 elif [ -z "${CXX:-}" ]; then
-  for version in {19..40}; do
+  for version in {22..40}; do
     installed "clang++-$version" || continue
     export CXX=clang++-$version
     if installed "ld.lld-$version"; then export LDFLAGS="-fuse-ld=lld ${LDFLAGS:-}"; fi

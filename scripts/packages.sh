@@ -1,16 +1,16 @@
 #!/bin/sh
 # Installs the packages that a task needs with apt, and prints their names first. Needs root or sudo only if some are missing.
-# If the system has no apt, or its libraries are too old, the compiler and the libraries come from conda: see conda-env.sh.
+# If the system has no apt, or its libraries, GCC, CMake or Node.js are too old, those come from conda: see conda-env.sh.
 # "arm64" adds what a cross build needs: the tools, and the packages that sysroot.sh unpacks. An arm64 host needs neither.
 # usage: packages.sh build|release|test|test-release|lint|site|interop|distance|apps|ui|clang|systemd|deploy|image|containers|kubernetes|arm64
 set -eu
 cd "$(dirname "$0")/.."
 
-# BOOST and CLANG stand for the versions that choose_versions() finds. The formatter, the sanitizers and the cross build need Clang 19.
-boost_min=1.81 clang_min=19
+# BOOST and CLANG stand for the versions that choose_versions() finds. The formatter, the sanitizers and the cross build need Clang 22.
+boost_min=1.81 clang_min=22
 libraries="libboostBOOST-dev libboost-jsonBOOST-dev libboost-urlBOOST-dev libspdlog-dev libfmt-dev libcli11-dev libtomlplusplus-dev
 zlib1g-dev liblz4-dev libzstd-dev libsnappy-dev libdeflate-dev libssl-dev libedit-dev libre2-dev libprotobuf-dev libprotoc-dev libkrb5-dev libyaml-dev"
-build="clang-CLANG lld-CLANG g++ nodejs npm cmake ninja-build ccache pkg-config $libraries"
+build="clang-CLANG lld-CLANG g++ ninja-build ccache pkg-config $libraries"
 release="$build python3 python3-pip python3-venv rpm dpkg-dev file make libkeyutils-dev libjemalloc-dev"
 # No package of this list may depend on Java or enable a service. zookeeper-bin has only the C client.
 test="$build doctest-dev python3 python3-pytest python3-pytest-xdist python3-kafka python3-kazoo python3-pure-sasl
@@ -30,13 +30,13 @@ case $task in
   release) wanted=$release ;;
   test) wanted=$test ;;
   test-release) wanted="$interop $release qemu-user" ;;
-  lint) wanted="git clang-format-19 python3-pip shellcheck nodejs npm" ;;
+  lint) wanted="git clang-format-22 python3-pip shellcheck nodejs npm" ;;
   site) wanted="git python3-pip nodejs npm" ;;
   interop) wanted=$interop ;;
   distance) wanted="$interop iptables libnetfilter-queue-dev" ;;
   apps) wanted="$test python3-pip default-jdk-headless maven patroni python3-psycopg2 libxml2" ;;
   ui) wanted="$interop chromium fonts-inter fonts-jetbrains-mono fonts-noto-cjk" ;;
-  clang) wanted="$test libjemalloc-dev clang-19 lld-19 clang-tidy-19 libclang-rt-19-dev llvm-19" ;;
+  clang) wanted="$test libjemalloc-dev clang-22 lld-22 clang-tidy-22 libclang-rt-22-dev llvm-22" ;;
   systemd) wanted="$test $release systemd adduser lintian" ;;
   deploy) wanted="$interop systemd openssh-client openssh-server sudo nftables libkeyutils-dev libjemalloc-dev" ;;  # the archives quote their licenses
   kubernetes) wanted="$test $image podman crun netavark iptables conntrack containerd runc containernetworking-plugins" ;;
@@ -45,7 +45,7 @@ case $task in
   arm64)
     wanted=$release
     if [ "$(uname -m)" != aarch64 ]; then
-      wanted="$wanted clang-19 lld-19 binutils-aarch64-linux-gnu qemu-user"
+      wanted="$wanted clang-22 lld-22 binutils-aarch64-linux-gnu qemu-user"
       sysroot="$libraries libkeyutils-dev libjemalloc-dev libstdc++-12-dev doctest-dev bash busybox-static coreutils netcat-openbsd"
     fi
     ;;
@@ -115,14 +115,23 @@ as_root() {
   sudo "$@"
 }
 
-# For a system whose own packages cannot be used. A compiler in $CXX says that the user has provided the requirements.
-use_conda() {  # REASON
+at_least() {  # MINIMUM PROGRAM ARGUMENT
+  printf '%s\n' "$1" "$("$2" "$3" 2> /dev/null | sed -n '1s/^[^0-9]*//p')" | sort -CV
+}
+
+# A compiler in $CXX says that the user has provided the requirements.
+create_environment() {  # REASON
   if [ "$task" != lint ] && [ "$task" != site ] && [ -z "${CXX:-}" ]; then
     scripts/conda-env.sh build/environment || {
       [ $? = 3 ] || exit 1
       echo "$1, and conda, mamba and micromamba are missing: install one of them, or the requirements in docs/install.md."
     }
   fi
+}
+
+# For a system whose own packages cannot be used.
+use_conda() {  # REASON
+  create_environment "$1"
   [ "$task" = build ] || say "Install your system's equivalents of these Debian packages: $(with_versions "${wanted#"$build"}")"
   exit 0
 }
@@ -138,6 +147,9 @@ if [ -n "$missing$absent" ] && { [ -n "$boost" ] || ! echo "$offered" | grep ^li
   resolve
 fi
 [ -n "$boost" ] || [ "$task" = lint ] || [ "$task" = site ] || use_conda "apt offers no Boost $boost_min or later"
+if ! { at_least 16 g++ -dumpversion && at_least 4.4 cmake --version && at_least 26 node --version; }; then
+  create_environment "The build needs GCC 16, CMake 4.4 and Node.js 26"
+fi
 
 if [ -n "$missing" ]; then
   say "Installing packages:$missing"

@@ -47,10 +47,10 @@ def covered_files(programs, profiles):
     """Returns llvm-cov's description of each source file, by its path in the repository."""
     merged = profiles / "merged.profdata"
     raw = [path for program in programs for path in profiles.glob(f"{program.name}-*.profraw")]
-    subprocess.run(["llvm-profdata-19", "merge", "-o", merged, *raw], check=True)
+    subprocess.run(["llvm-profdata-22", "merge", "-o", merged, *raw], check=True)
     export = subprocess.run(
         [
-            "llvm-cov-19",
+            "llvm-cov-22",
             "export",
             "-skip-functions",
             "-skip-expansions",

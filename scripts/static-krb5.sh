@@ -10,7 +10,7 @@ case ${1:-} in
   arm64)
     sysroot=$PWD/build/sysroot-arm64
     # configure cannot run its test programs, so it is given their results.
-    target=(--host=aarch64-linux-gnu "CC=clang-19 --target=aarch64-linux-gnu --sysroot=$sysroot" LDFLAGS=-fuse-ld=lld
+    target=(--host=aarch64-linux-gnu "CC=clang-22 --target=aarch64-linux-gnu --sysroot=$sysroot" LDFLAGS=-fuse-ld=lld
       AR=aarch64-linux-gnu-ar RANLIB=aarch64-linux-gnu-ranlib
       "krb5_cv_attr_constructor_destructor=yes,yes" ac_cv_func_regcomp=yes ac_cv_printf_positional=yes)
     ;;

@@ -76,7 +76,7 @@ case ${1:?which suite?} in
     ;;
   lint)
     step "clang-format, ruff and shellcheck"
-    git ls-files '*.h' '*.cc' | xargs clang-format-19 --dry-run -Werror
+    git ls-files '*.h' '*.cc' | xargs clang-format-22 --dry-run -Werror
     scripts/ruff.sh check
     shellcheck scripts/*.sh examples/*/*.sh .ci/* tests/tools/distance.sh
     git ls-files packaging/image/rootfs | grep -v /etc/kz-image | xargs shellcheck

@@ -13,9 +13,9 @@ check() {  # FILE_OR_FOLDER
     unit=build/tidy/${1//\//_}.cc
     printf '#include "%s"\n' "$1"/*.cc > "$unit"
   fi
-  key=$({ cat .clang-tidy; clang++-19 "${flags[@]}" -E -P "$unit"; } | sha256sum | cut -c1-40)
+  key=$({ cat .clang-tidy; clang++-22 "${flags[@]}" -E -P "$unit"; } | sha256sum | cut -c1-40)
   [ ! -e "$CACHE/$key" ] || return 0
-  clang-tidy-19 --quiet --config-file=.clang-tidy "$unit" -- "${flags[@]}" 2> /dev/null && touch "$CACHE/$key"
+  clang-tidy-22 --quiet --config-file=.clang-tidy "$unit" -- "${flags[@]}" 2> /dev/null && touch "$CACHE/$key"
 }
 export -f check
 

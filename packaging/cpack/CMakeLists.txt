@@ -1,6 +1,6 @@
 # Makes a deb or an rpm of a finished binary. It is a project of its own, so that packaging needs no compiler and no libraries.
 # scripts/dist.sh configures it and runs cpack.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 set(KZ_BINARY "" CACHE FILEPATH "The binary to package")
 set(KZ_VERSION "" CACHE STRING "Its version")
 set(KZ_MACHINE "" CACHE STRING "Its processor, as `uname -m` prints it")

@@ -18,7 +18,7 @@ WRAPPERS = ("core/base/mutex.h", "core/base/cond_var.h")
 UNANNOTATED = re.compile(
     r"\b(?:std|boost)::(?:\w*mutex|lock_guard|(?:unique|scoped|shared)_lock|condition_variable\w*)\b|\bpthread_mutex_"
 )
-CLANG = shutil.which("clang++-19") or shutil.which("clang++")
+CLANG = shutil.which("clang++-22") or shutil.which("clang++")
 
 # Each line with a comment must cause that warning, and no other line may cause one.
 VIOLATIONS = """

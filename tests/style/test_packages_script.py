@@ -36,6 +36,8 @@ class ImitatedSystem:
         for tool in TOOLS:
             (directory / "bin" / tool).symlink_to(shutil.which(tool))
         self.add_program("id", "echo 0")
+        for program, version in ("g++", "16"), ("cmake", "cmake version 4.4.0"), ("node", "v26.1.0"):
+            self.add_program(program, f"echo {version}")
 
     def add_program(self, name, script, folder="bin"):
         path = self.dir / folder / name
@@ -76,22 +78,22 @@ def system(tmp_path):
             ["1.74", "1.81"],
             [14, 16, 19, 22],
             [],
-            "clang-19 lld-19 libboost1.81-dev libboost-json1.81-dev libboost-url1.81-dev",
+            "clang-22 lld-22 libboost1.81-dev libboost-json1.81-dev libboost-url1.81-dev",
         ),
         (
             ["1.83", "1.88"],
             [17, 19, 22],
             [],
-            "clang-19 lld-19 libboost1.83-dev libboost-json1.83-dev libboost-url1.83-dev",
+            "clang-22 lld-22 libboost1.83-dev libboost-json1.83-dev libboost-url1.83-dev",
         ),
-        (["1.74", "1.83"], [14, 18], [], "libboost1.83-dev libboost-json1.83-dev libboost-url1.83-dev"),
+        (["1.74", "1.83"], [14, 19], [], "libboost1.83-dev libboost-json1.83-dev libboost-url1.83-dev"),
         (
             ["1.90", "1.100"],
-            [21, 20],
+            [24, 23],
             [],
-            "clang-20 lld-20 libboost1.90-dev libboost-json1.90-dev libboost-url1.90-dev",
+            "clang-23 lld-23 libboost1.90-dev libboost-json1.90-dev libboost-url1.90-dev",
         ),
-        (["1.83", "1.88"], [19], ["libboost1.88-dev"], "clang-19 lld-19 libboost-json1.88-dev libboost-url1.88-dev"),
+        (["1.83", "1.88"], [22], ["libboost1.88-dev"], "clang-22 lld-22 libboost-json1.88-dev libboost-url1.88-dev"),
         (
             ["1.74", "1.81"],
             [],
@@ -115,13 +117,13 @@ def test_nothing_runs_as_root_if_all_is_installed(system):
 
 @pytest.mark.parametrize("task, needs_java", [("test", False), ("interop", True), ("test-release", True)])
 def test_java_is_installed_only_for_comparisons_with_apache(system, task, needs_java):
-    system.add_apt(["1.83"], [19])
+    system.add_apt(["1.83"], [22])
     commands = system.run("packages.sh", task)[1]
     assert bool(re.search(r"jre|jdk|java|maven| zookeeper\s", commands)) == needs_java
 
 
 def test_the_kdc_is_unpacked_once_because_its_packages_start_services(system):
-    system.add_apt(["1.83"], [19])
+    system.add_apt(["1.83"], [22])
     commands = system.run("packages.sh", "test")[1]
     assert re.findall(r"apt-get (\w+) .*krb5-(?:kdc|admin-server)", commands) == ["download"]
     assert "krb5-kdc" not in system.run("packages.sh", "test")[1]
@@ -136,20 +138,20 @@ def test_the_kdc_needs_no_root(system):
 
 
 def test_a_package_that_apt_lacks_is_named_and_the_others_are_installed(system):
-    system.add_apt(["1.83"], [19], absent=["spin"])
+    system.add_apt(["1.83"], [22], absent=["spin"])
     output, commands = system.run("packages.sh", "test")
     assert "will fail: spin." in " ".join(output.split())
     assert " kcat " in commands and " spin " not in commands
 
 
 def test_one_broken_repository_does_not_stop_the_installation(system):
-    system.add_apt(["1.83"], [19])
+    system.add_apt(["1.83"], [22])
     output, commands = system.run(UPDATE_STATUS="100")
     assert "apt-get update failed" in output and " libboost1.83-dev " in commands
 
 
 def test_a_user_learns_why_sudo_asks_for_a_password(system):
-    system.add_apt(["1.83"], [19])
+    system.add_apt(["1.83"], [22])
     system.add_program("id", "echo 1000")
     output, commands = system.run(status=1)
     assert "Run this as root: scripts/packages.sh build" in output and commands == ""
@@ -160,7 +162,7 @@ def test_a_user_learns_why_sudo_asks_for_a_password(system):
 
 @pytest.mark.parametrize("answer", [None, "y", ""], ids=["no terminal", "yes", "default"])
 def test_packages_are_not_removed_in_silence(system, answer):
-    system.add_apt(["1.74", "1.81"], [19], ["libboost-dev", "libboost1.74-dev"])
+    system.add_apt(["1.74", "1.81"], [22], ["libboost-dev", "libboost1.74-dev"])
     simulation = "Remv libboost-dev [1.74.0.3]\nRemv libboost1.74-dev [1.74.0]\nInst libboost1.81-dev (1.81.0)"
     keyboard, terminal = os.openpty()
     os.write(keyboard, f"{answer}\n".encode())
@@ -180,6 +182,16 @@ def test_one_line_says_that_conda_is_missing(system, old_apt):
     assert len(output.splitlines()) == 1 and "micromamba are missing" in output
     assert "install" not in commands
     assert system.run()[1] == ""  # a second update would not help
+
+
+@pytest.mark.parametrize("program, version", [("g++", "12"), ("cmake", "cmake version 3.25.1"), ("node", "")])
+def test_conda_replaces_an_old_tool_and_apt_installs_the_rest(system, program, version):
+    system.add_apt(["1.83"], [22])
+    system.add_program("micromamba", CONDA)
+    assert "env create" not in system.run("packages.sh", "test")[1]
+    system.add_program(program, f"echo {version}")
+    commands = system.run("packages.sh", "test")[1]
+    assert "env create" in commands and " kcat " in commands
 
 
 @pytest.mark.parametrize("conda", ["conda", "mamba", "micromamba"])

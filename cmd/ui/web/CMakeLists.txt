@@ -3,8 +3,9 @@
 
 find_program(KZ_NODE NAMES node nodejs)
 find_program(KZ_NPM npm)
-if(NOT KZ_NODE OR NOT KZ_NPM)
-  message(FATAL_ERROR "The web console needs Node.js 18 or later and npm. Install them, or configure with -DKZ_UI=OFF to build kz without it.")
+execute_process(COMMAND ${KZ_NODE} --print process.versions.node OUTPUT_VARIABLE node_version OUTPUT_STRIP_TRAILING_WHITESPACE)
+if(NOT node_version VERSION_GREATER_EQUAL 26 OR NOT KZ_NPM)
+  message(FATAL_ERROR "The web console needs Node.js 26 or later and npm. Install them, or configure with -DKZ_UI=OFF to build kz without it.")
 endif()
 
 set(package_files package.json package-lock.json .npmrc)

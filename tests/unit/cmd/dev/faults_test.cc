@@ -199,9 +199,9 @@ void check_summaries() {
   }
 }
 
-TEST_CASE("the request log finds the topics, the group and the error in every version of every API"){
+TEST_CASE("the request log finds the topics, the group and the error in every version of every API") {
 #define X(key, name, flexible) check_summaries<kafka::name##Request, kafka::name##Response>();
-    KZ_KAFKA_API_TABLE(X)
+  KZ_KAFKA_API_TABLE(X)
 #undef X
 }
 

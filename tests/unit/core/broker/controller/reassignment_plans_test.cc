@@ -43,7 +43,8 @@ TEST_CASE("an ongoing reassignment lists the target replicas first, with adding 
   for (const Row& row : {
            Row{{{1, 2, 3}, {}, {}}, {4, 5}, {{4, 5, 1, 2, 3}, {4, 5}, {1, 2, 3}}},
            Row{{{1, 2, 3}, {}, {}}, {3, 4, 2}, {{3, 4, 2, 1}, {4}, {1}}},
-           Row{{{1, 2}, {}, {}}, {2, 1}, {{2, 1}, {}, {}}}, Row{{{1, 2}, {}, {}}, {1}, {{1, 2}, {}, {2}}},
+           Row{{{1, 2}, {}, {}}, {2, 1}, {{2, 1}, {}, {}}},
+           Row{{{1, 2}, {}, {}}, {1}, {{1, 2}, {}, {2}}},
            Row{moving, {4, 3}, {{4, 3, 1, 2}, {4, 3}, {1, 2}}},  // replaced: relative to the original replicas
            Row{moving, {1, 2}, {{1, 2}, {}, {}}},                // canceled
        }) {
@@ -117,8 +118,12 @@ TEST_CASE("a reassignment is complete when all target replicas are in sync and o
   };
   const zkdata::ReplicaAssignment moving{{4, 5, 1, 2}, {4, 5}, {1, 2}};
   for (const Row& row : {
-           Row{moving, {1, 2}, {}, false}, Row{moving, {1, 2, 4}, {}, false}, Row{moving, {1, 4, 5}, {}, true},
-           Row{moving, {1, 4, 5}, {4}, true}, Row{moving, {1, 4, 5}, {4, 5}, false}, Row{moving, {}, {}, false},
+           Row{moving, {1, 2}, {}, false},
+           Row{moving, {1, 2, 4}, {}, false},
+           Row{moving, {1, 4, 5}, {}, true},
+           Row{moving, {1, 4, 5}, {4}, true},
+           Row{moving, {1, 4, 5}, {4, 5}, false},
+           Row{moving, {}, {}, false},
            Row{{{1, 2}, {}, {2}}, {1, 2}, {}, true},
            Row{{{2, 1}, {}, {}}, {1}, {2}, true},  // reordering completes immediately
        }) {
