@@ -1,7 +1,5 @@
 """A throwaway cluster, run by `kz dev --ephemeral`."""
 
-from __future__ import annotations
-
 import concurrent.futures
 import contextlib
 import http.client
