@@ -116,17 +116,17 @@ sim-coverage: packages-clang ## Measure what the Kafka simulator reaches of stor
 	@scripts/sim-coverage.py build/coverage/tests $(RUNS)
 
 model: packages-test ## Check the election protocol with spin, with larger bounds than the other suites
-	@KZ_FULL_MODEL=1 /usr/bin/python3 -m pytest -q -s -p no:cacheprovider tests/model
+	@KZ_FULL_MODEL=1 scripts/python.sh -m pytest -q -s -p no:cacheprovider tests/model
 
 soak: packages-interop ## Inject random faults: make soak RUNS=5000 (simulated) MINUTES=60 (real)
 	@scripts/build.sh soak kz kz_sim
 	@tests/tools/peers.sh
 	@build/soak/tests/kz_sim --seed $(or $(SEED),1) --runs $(RUNS) --quiet $(ARGS)
-	@/usr/bin/python3 tests/soak/kafka.py build/soak/kz --minutes $(or $(MINUTES),10) $(if $(SEED),--seed $(SEED))
+	@scripts/python.sh tests/soak/kafka.py build/soak/kz --minutes $(or $(MINUTES),10) $(if $(SEED),--seed $(SEED))
 
 soak-overload: packages-interop ## Check that saturated CPUs and slow disks cause no failover [MINUTES=60]
 	@scripts/build.sh optimized kz
-	@/usr/bin/python3 tests/soak/overload.py build/optimized/kz --minutes $(or $(MINUTES),60)
+	@scripts/python.sh tests/soak/overload.py build/optimized/kz --minutes $(or $(MINUTES),60)
 
 soak-short:
 	@$(MAKE) --no-print-directory soak RUNS=500 MINUTES=5 ARGS=--cluster

@@ -11,16 +11,14 @@ boost_min=1.81 clang_min=22
 libraries="libboostBOOST-dev libboost-jsonBOOST-dev libboost-urlBOOST-dev libspdlog-dev libfmt-dev libcli11-dev libtomlplusplus-dev
 zlib1g-dev liblz4-dev libzstd-dev libsnappy-dev libdeflate-dev libssl-dev libedit-dev libre2-dev libprotobuf-dev libprotoc-dev libkrb5-dev libyaml-dev"
 build="clang-CLANG lld-CLANG g++ ninja-build ccache pkg-config $libraries"
-release="$build python3 python3-pip python3-venv rpm dpkg-dev file make libkeyutils-dev libjemalloc-dev"
+release="$build rpm dpkg-dev file make libkeyutils-dev libjemalloc-dev"
 # No package of this list may depend on Java or enable a service. zookeeper-bin has only the C client.
-test="$build doctest-dev python3 python3-pytest python3-pytest-xdist python3-kafka python3-kazoo python3-pure-sasl
-python3-jsonschema python3-yaml
-python3-confluent-kafka python3-prometheus-client python3-snappy python3-lz4 python3-zstandard kcat zookeeper-bin
+test="$build doctest-dev kcat zookeeper-bin
 librdkafka-dev libzookeeper-mt-dev openssl netcat-openbsd procps time zsh fish iproute2 util-linux tzdata curl
-mount xz-utils spin krb5-user libverto-dev libsasl2-modules-gssapi-mit python3-gssapi faketime strace"
+mount xz-utils spin krb5-user libverto-dev libsasl2-modules-gssapi-mit faketime strace"
 # These would start a KDC at every boot, and so they are only unpacked. krb5-user and libverto-dev bring their libraries.
 kdc="krb5-kdc krb5-admin-server" kdc_directory=build/krb5-kdc
-interop="$test e2fsprogs python3-pip default-jdk-headless maven golang-go python3-pygal"
+interop="$test e2fsprogs default-jdk-headless"
 image="$release busybox-static netcat-openbsd ca-certificates tzdata"
 sysroot=
 
@@ -30,15 +28,15 @@ case $task in
   release) wanted=$release ;;
   test) wanted=$test ;;
   test-release) wanted="$interop $release qemu-user" ;;
-  lint) wanted="git clang-format-22 python3-pip shellcheck nodejs npm" ;;
-  site) wanted="git python3-pip nodejs npm" ;;
+  lint) wanted="git clang-format-22 shellcheck" ;;
+  site) wanted="git" ;;
   interop) wanted=$interop ;;
   distance) wanted="$interop iptables libnetfilter-queue-dev" ;;
-  apps) wanted="$test python3-pip default-jdk-headless maven patroni python3-psycopg2 libxml2" ;;
+  apps) wanted="$test default-jdk-headless patroni python3-kazoo libxml2" ;;  # Debian's Patroni uses Debian's kazoo
   ui) wanted="$interop chromium fonts-inter fonts-jetbrains-mono fonts-noto-cjk" ;;
   clang) wanted="$test libjemalloc-dev clang-22 lld-22 clang-tidy-22 libclang-rt-22-dev llvm-22" ;;
   systemd) wanted="$test $release systemd adduser lintian" ;;
-  deploy) wanted="$interop systemd openssh-client openssh-server sudo nftables libkeyutils-dev libjemalloc-dev" ;;  # the archives quote their licenses
+  deploy) wanted="$interop python3 systemd openssh-client openssh-server sudo nftables libkeyutils-dev libjemalloc-dev" ;;  # the archives quote their licenses
   kubernetes) wanted="$test $image podman crun netavark iptables conntrack containerd runc containernetworking-plugins" ;;
   image) wanted=$image ;;
   containers) wanted="$interop $image podman crun netavark aardvark-dns iptables docker-compose docker.io" ;;
@@ -55,12 +53,8 @@ esac
 # Some programs are often installed without apt.
 program_of() {
   case $1 in
-    maven) echo mvn ;;
-    nodejs) echo node ;;
     docker.io) echo dockerd ;;
-    golang-go) echo go ;;
-    default-jdk-headless) echo javac ;;
-    npm | shellcheck) echo "$1" ;;
+    shellcheck) echo "$1" ;;
   esac
 }
 

@@ -1,16 +1,10 @@
 #!/bin/sh
-# Checks or formats the Python sources with ruff; see .ruff.toml. Debian 12 does not package ruff, so pip installs it
-# into build/.
+# Checks or formats the Python sources with ruff; see .ruff.toml.
 # usage: ruff.sh check|format
 set -eu
 cd "$(dirname "$0")/.."
 
-version=0.17.8
-directory=build/ruff/$version
-[ -x "$directory/bin/ruff" ] ||
-  /usr/bin/python3 -m pip install -q --root-user-action ignore --upgrade --target "$directory" "ruff==$version"
-
-ruff() { git ls-files -z '*.py' | xargs -0 "$directory/bin/ruff" "$@"; }
+ruff() { git ls-files -z '*.py' | xargs -0 scripts/python.sh --env lint -m ruff "$@"; }
 
 case ${1:-} in
   check)

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Measures which lines of the folders in tests/sim/coverage.list the Kafka cluster simulator runs.
 
 usage: sim-coverage.py PROGRAMS RUNS

@@ -18,7 +18,7 @@ import xml.etree.ElementTree as ElementTree
 def repeat_with_pytest(case):
     # The class name is the file's path below tests/, with dots. A file that cannot be imported has it as its name.
     if not case.get("classname"):
-        return f"/usr/bin/python3 -m pytest tests/{case.get('name').replace('.', '/')}.py"
+        return f"scripts/python.sh -m pytest tests/{case.get('name').replace('.', '/')}.py"
     if "." not in case.get("classname"):
         return "# pytest itself failed; see above"
     parts = case.get("classname").split(".")
@@ -26,7 +26,7 @@ def repeat_with_pytest(case):
     file, classes = "/".join(parts[:end]), parts[end:]
     name = re.sub(r"@[^\]]*$", "", case.get("name"))  # xdist appends "@GROUP"
     test = "::".join([f"tests/{file}.py", *classes, name])
-    return f"KZ=build/dev/kz /usr/bin/python3 -m pytest {shlex.quote(test)}"
+    return f"KZ=build/dev/kz scripts/python.sh -m pytest {shlex.quote(test)}"
 
 
 def repeat_with_ctest(case):

@@ -22,7 +22,7 @@ build() {  # PRESET TARGET...
 wrapper=()  # a command that runs pytest
 
 pytest() {  # BINARY ARGUMENT...
-  KZ=$PWD/$1 timeout 3h "${wrapper[@]}" /usr/bin/python3 -m pytest -q -p no:cacheprovider "${@:2}"
+  KZ=$PWD/$1 timeout 3h "${wrapper[@]}" scripts/python.sh -m pytest -q -p no:cacheprovider "${@:2}"
 }
 
 # The tests wait for timeouts half of the time, so there are two workers for each core.
@@ -43,7 +43,7 @@ run_all_and_summarize() {  # CTEST_LABEL_OPTION PYTEST_MARKS
   step "End-to-end tests"
   pytest_parallel build/dev/kz tests/{style,model,e2e,cli} -m "$2" -rN --junitxml "$results/pytest.xml" || status=1
   step Summary
-  /usr/bin/python3 scripts/test-summary.py "$results"/{pytest,ctest}.xml && return $status
+  scripts/python.sh scripts/test-summary.py "$results"/{pytest,ctest}.xml && return $status
 }
 
 # The web console's type checker, formatter and accessibility checker. The build does not use this node_modules.
@@ -52,11 +52,13 @@ install_web_tools() { (cd cmd/ui/web && npm ci --prefer-offline --silent); }
 case ${1:?which suite?} in
   test)
     step Build
+    scripts/python.sh -c ''  # a missing Python is reported before the long build
     build dev kz kz_unit_tests
     run_all_and_summarize --label-exclude 'not (jvm or slow or root)'
     ;;
   long)
     step Build
+    scripts/python.sh -c ''
     build dev all
     tests/tools/peers.sh
     run_all_and_summarize --label-regex 'jvm or slow or root'
@@ -90,17 +92,11 @@ case ${1:?which suite?} in
     step The web console in Chromium
     build dev kz
     install_web_tools
-    packages=$PWD/build/ui-tests/python
-    if ! cmp -s tests/ui/requirements.txt "$packages/requirements.txt"; then
-      rm -rf "$packages"
-      /usr/bin/python3 -m pip install -q --root-user-action ignore --target "$packages" -r tests/ui/requirements.txt
-      cp tests/ui/requirements.txt "$packages"
-    fi
     if (($# == 1)); then
       tests/tools/peers.sh
       set -- ui tests/ui
     fi
-    PYTHONPATH=$packages pytest build/dev/kz "${@:2}"
+    pytest build/dev/kz "${@:2}"
     ;;
   interop)
     step Interoperability tests
@@ -194,7 +190,7 @@ case ${1:?which suite?} in
     tests/tools/peers.sh
     if [ -z "${B:-}" ]; then
       scripts/release.sh
-      exec /usr/bin/python3 tests/bench/report.py dist/kz
+      exec scripts/python.sh tests/bench/report.py dist/kz
     fi
     build optimized kz kz_bench
     tree=build/optimized
@@ -207,7 +203,7 @@ case ${1:?which suite?} in
       step "$bench"
       if [[ $bench == *dist/kz ]]; then scripts/release.sh; fi
       # shellcheck disable=SC2086
-      /usr/bin/python3 tests/bench/$bench
+      scripts/python.sh tests/bench/$bench
     done
     ;;
   *)

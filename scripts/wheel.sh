@@ -12,4 +12,4 @@ trap 'rm -f "$notices"' EXIT
 chmod 644 "$notices"
 scripts/third-party-notices.sh "$sysroot" > "$notices"
 KZ_BINARY=$kz KZ_THIRD_PARTY_NOTICES=$notices \
-  /usr/bin/python3 -m pip wheel --quiet --no-deps --wheel-dir "$out" ./packaging/python
+  scripts/python.sh --env wheel -m pip wheel --quiet --no-deps --wheel-dir "$out" ./packaging/python

@@ -2,7 +2,6 @@
 
 import contextlib
 import os
-import warnings
 
 import pytest
 from kz import Cluster
@@ -18,11 +17,6 @@ pytest_plugins = [
 ]
 # A failed assertion of these modules then shows its values.
 pytest.register_assert_rewrite("kzlib.scenarios.dev_consumers", "kzlib.scenarios.dev_races")
-
-
-def pytest_configure():
-    """pytest does not apply the filters of pytest.ini while it configures plugins, and xdist imports modules then."""
-    warnings.filterwarnings("ignore", "_SixMetaPathImporter", ImportWarning)
 
 
 def scheduling_rank(item):
@@ -64,13 +58,12 @@ def kz():
 
 @pytest.fixture(scope="session", autouse=True)
 def longer_client_timeouts():
-    """Raises kafka-python's timeout for detecting the broker version. Its default of two seconds is too short on a busy
-    machine."""
+    """Raises kafka-python's timeout for its first connection to one that allows for a busy machine."""
     import kafka
     import kafka.admin
 
     for client in (kafka.KafkaConsumer, kafka.KafkaProducer, kafka.admin.KafkaAdminClient):
-        client.DEFAULT_CONFIG["api_version_auto_timeout_ms"] = kzlib.LIMIT * 1000
+        client.DEFAULT_CONFIG["bootstrap_timeout_ms"] = kzlib.LIMIT * 1000
 
 
 @pytest.fixture(scope="session", autouse=True)

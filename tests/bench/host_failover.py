@@ -8,7 +8,6 @@ import argparse
 import re
 import sys
 import time
-
 import tomllib
 
 import kzlib

@@ -1,6 +1,7 @@
 """The unmodified Kafka modules of Testcontainers start kz-kafka. The programs that use them are in modules/."""
 
 import shutil
+import sys
 
 import pytest
 
@@ -15,7 +16,7 @@ ENV = {
     "PYTHONPATH": "lib",
 }
 COMMANDS = {
-    "python": ["/usr/bin/python3", "main.py"],
+    "python": [sys.executable, "main.py"],
     "java": [*kzlib.Jvm.command("256M"), "-cp", ".:libs/*", "Main"],
     "go": ["./main"],
     "node": ["node", "main.js"],

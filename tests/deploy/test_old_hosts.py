@@ -81,6 +81,7 @@ def test_a_cluster_starts_with_the_system_calls_of_ubuntu_18_04(hosts, operator)
     host.write(f"{library}.new", library.read_bytes().replace(b"@system-service\0", b"@unknown-group_\0"))
     host.run("mv", f"{library}.new", library)
     host.write("/root/old_kernel.py", pathlib.Path(old_kernel.__file__).read_text())
+    # Debian's Python, because the host has only the machine's /usr, /etc and /var.
     sshd = ssh_hosts.SSHD_UNIT.replace("ExecStart=", "ExecStart=/usr/bin/python3 /root/old_kernel.py 4.15 ")
     host.write("/etc/systemd/system/ssh.service", sshd)
     host.power_off()

@@ -333,7 +333,7 @@ def test_chains_of_clients(kz, matrix, java_verdicts, tmp_path):
                 with context.wrap_socket(plain) as connection:
                     connection.sendall(b"ruok")
                     return connection.recv(4) == b"imok"
-            except (ssl.SSLError, ConnectionError):
+            except ssl.SSLError, ConnectionError:
                 return False
 
     server = zklib.ZkServer(kz, tmp_path / "zk", f"secureClientPort={port}\n" + certs.lines(stores)).start()
@@ -359,7 +359,7 @@ def test_chains_of_servers(kz, matrix, java_verdicts, tmp_path):
                 try:
                     with context.wrap_socket(listener.accept()[0], server_side=True):
                         return True
-                except (ssl.SSLError, ConnectionError):
+                except ssl.SSLError, ConnectionError:
                     return False
                 finally:
                     tool.kill()

@@ -247,13 +247,7 @@ def new_group(kz, java_program, topic, tmp_path):
     """The group is named like the `topic` fixture, to which its members subscribe by default."""
 
     def program(client):
-        wheel = kzlib.peers() / "confluent-kafka-2.16.1"
-        assert wheel.is_dir(), f"{wheel} is missing; run tests/tools/peers.sh"
-        return (
-            java_program("Member")
-            if client == "java"
-            else ["env", f"PYTHONPATH={wheel}", sys.executable, PROGRAMS / "member.py"]
-        )
+        return java_program("Member") if client == "java" else [sys.executable, PROGRAMS / "member.py"]
 
     with contextlib.ExitStack() as stack:
         yield client_cleanup.factory(

@@ -35,8 +35,7 @@ def build(request, tmp_path_factory):
 
 @pytest.mark.parametrize("race", dev_races.GROUP_RACES)
 def test_race_with_the_consumer_protocol(start_dev, race):
-    argv = ["env", f"PYTHONPATH={kzlib.peers()}/confluent-kafka-2.16.1", *dev_consumers.LIBRDKAFKA]
-    race(start_dev, argv, ["group.protocol=consumer"])
+    race(start_dev, dev_consumers.LIBRDKAFKA, ["group.protocol=consumer"])
 
 
 def java(build):

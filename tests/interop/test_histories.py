@@ -173,7 +173,11 @@ def test_histories_are_linearizable(kz, tmp_path, checker, kinds):
         kzlib.wait_for("a leader", lambda: "leader" in [servers.mode(sid) for sid in kinds])
         recorder = subprocess.Popen(
             servers.cluster["clients"].argv(
-                "/usr/bin/python3", HERE / "record.py", history, 4, *(f"{a}:2181" for a in servers.address.values())
+                servers.cluster.dir / "tests-python",
+                HERE / "record.py",
+                history,
+                4,
+                *(f"{a}:2181" for a in servers.address.values()),
             ),
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,

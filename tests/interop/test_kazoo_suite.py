@@ -1,4 +1,4 @@
-"""Runs kazoo's own test suite (from its PyPI source release) against kz servers.
+"""Runs kazoo's own test suite (part of its package) against kz servers.
 
 kazoo's harness starts servers by running `java`. A wrapper with that name comes first in PATH and starts kz with the
 same configuration file and -D flags."""
@@ -11,8 +11,6 @@ import pytest
 
 import kzlib
 from kzlib.system import namespaces
-
-LIB = kzlib.peers() / "kazoo" / "lib"
 
 # Expected failures with a standalone server, and their reasons. With three Apache ZooKeeper 3.8 servers, all tests pass
 # except for three that kazoo skips (two need Kerberos, one needs kazoo's CI).
@@ -67,14 +65,15 @@ class Suite:
     def __init__(self, directory, env):
         self.dir, self.env = directory, env
         (directory / "conftest.py").write_text(CONFTEST)
-        self.process = self.start("report", "--pyargs", "kazoo.tests")
+        self.process = self.start("report", "kazoo.tests")
 
     def start(self, name, *which):
         return kzlib.Process(
             [
                 *namespaces.unshare("-n"), "sh", "-c", 'ip link set lo up && exec "$0" "$@"',
-                "/usr/bin/python3", "-m", "pytest",
-                "-q", "-p", "no:cacheprovider", "--timeout", "120", f"--junitxml={self.dir}/{name}.xml", *which,
+                kzlib.interop_python(), "-m", "pytest",
+                "-q", "-p", "no:cacheprovider", "--timeout", "120", f"--junitxml={self.dir}/{name}.xml",
+                "--pyargs", *which,
             ],
             self.dir / f"{name}.txt",
             env=self.env,
@@ -87,7 +86,7 @@ class Suite:
         for case in xml.etree.ElementTree.parse(self.dir / f"{name}.xml").iter("testcase"):
             module, *words = [*case.get("classname").rpartition("kazoo.tests.")[2].split("."), case.get("name")]
             problem = case.find("failure") if case.find("failure") is not None else case.find("error")
-            place = "::".join([f"{LIB}/kazoo/tests/{module}.py", *words])
+            place = "::".join([f"kazoo.tests.{module}", *words])
             out[".".join([module, *words])] = (
                 place,
                 problem is not None and (problem.get("message") or "").partition("\n")[0],
@@ -98,7 +97,6 @@ class Suite:
 @pytest.fixture(scope="module")
 def suites(kz, tmp_path_factory):
     """Starts the one-server and three-server suites concurrently, since both are mostly idle."""
-    assert LIB.is_dir(), "kazoo's sources are missing; run tests/tools/peers.sh"
     running = {}
     for servers in (1, 3):
         directory = tmp_path_factory.mktemp(f"kazoo-{servers}")
@@ -106,7 +104,6 @@ def suites(kz, tmp_path_factory):
         env = {
             **os.environ,
             "PATH": f"{bin_dir}:{os.environ['PATH']}",
-            "PYTHONPATH": str(LIB),
             "ZOOKEEPER_CLASSPATH": "kz",
             "ZOOKEEPER_VERSION": "3.8.0",
             "ZOOKEEPER_JAAS_AUTH": "digest",

@@ -7,6 +7,7 @@ import pathlib
 import re
 import shutil
 import signal
+import sys
 import tarfile
 import time
 
@@ -154,7 +155,7 @@ def test_resolves_names_with_hosts_file_and_dns(root, tmp_path):
     root.write(
         "etc/nsswitch.conf", "passwd: files systemd\nhosts: mymachines resolve [!UNAVAIL=return] files myhostname dns\n"
     )
-    dns = root.start("/usr/bin/python3", "-c", DNS, log=tmp_path / "dns")
+    dns = root.start(sys.executable, "-c", DNS, log=tmp_path / "dns")
     kzlib.wait_for("the name server", lambda: "ready" in dns.output())
     dev = root.start("chroot", root.dir, "/kz", "dev", "--data-dir", "/data", log=tmp_path / "log")
     kzlib.wait_for("kz dev", lambda: "kz dev started" in dev.output())

@@ -18,7 +18,6 @@ import re
 import subprocess
 import tempfile
 import time
-
 import tomllib
 
 import kzlib

@@ -14,7 +14,7 @@ def english_rows(table):
 
 
 def fields(text):
-    """The arguments and phrases that a text mentions outside of commands and plurals, and the number of its commands."""
+    """The arguments and phrases that a text mentions outside commands and plurals, and the number of its commands."""
     commands = re.findall(r"`\$.*?`", text)
     names = set(re.findall(r"\{(@?\w+)[}?=]", re.sub(r"`\$.*?`", "", text)))
     return names, len(commands) + "".join(commands).count(" && ")

@@ -1,7 +1,9 @@
 """What `make test` runs after a failure, and what it prints last. scripts/test.sh runs here on a small project."""
 
 import re
+import shlex
 import shutil
+import sys
 
 import pytest
 
@@ -33,6 +35,7 @@ def test_skipped():
 @pytest.fixture
 def project(tmp_path):
     shutil.copytree(kzlib.REPO / "scripts", tmp_path / "scripts")
+    (tmp_path / "scripts/python.sh").write_text(f'#!/bin/sh\nexec {shlex.quote(sys.executable)} "$@"\n')
     shutil.copy(kzlib.REPO / "CMakePresets.json", tmp_path)
     (tmp_path / "CMakeLists.txt").write_text(PROJECT)
     for folder in "style", "model", "e2e/broker", "cli":
@@ -66,7 +69,7 @@ def test_a_file_that_cannot_be_imported_is_a_failure(project):
     (project / "cpp-passes").touch()
     (project / "tests/e2e/broker/test_small.py").write_text("import nothing_of_this_name\n")
     assert summary(project, status=1)[-2:] == [
-        "  /usr/bin/python3 -m pytest tests/e2e/broker/test_small.py",
+        "  scripts/python.sh -m pytest tests/e2e/broker/test_small.py",
         "2 passed, 1 failed, 0 skipped",
     ]
 

@@ -3,7 +3,7 @@
 # A test or a benchmark runs unchanged, as if each of its processes were on another host. It cannot reach other machines.
 # This does what `tc ... netem delay` does, also on kernels without netem. The delay is measured before and after the command.
 # Needs root, g++, iptables and libnetfilter-queue-dev.
-# usage: distance.sh ROUND_TRIP_MS COMMAND...    for example: distance.sh 0.5 /usr/bin/python3 tests/bench/failover.py build/kz leader
+# usage: distance.sh ROUND_TRIP_MS COMMAND...    for example: distance.sh 0.5 scripts/python.sh tests/bench/failover.py build/kz leader
 set -euo pipefail
 PATH=$PATH:/usr/sbin:/sbin
 

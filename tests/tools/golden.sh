@@ -6,12 +6,12 @@ tests/tools/peers.sh
 PATH=$PWD/build/peers/jdk/bin:$PATH
 libs=build/peers/kafka-3.4.0/libs
 newest=build/peers/kraft-3.9.1/libs
-tests/tools/renew_kafka_schema.py $newest build/peers/kraft-4.4.0/libs
-tests/tools/renew_kafka_messages.sh $newest
+scripts/python.sh tests/tools/renew_kafka_schema.py $newest build/peers/kraft-4.4.0/libs
+scripts/python.sh tests/tools/renew_kafka_messages.sh $newest
 java -cp "$newest/*" tests/tools/KafkaConfigGolden.java tests/golden/kafka_config
 tests/tools/renew_record_golden.sh $libs
 tests/tools/renew_tls_stores.sh
-for release in 3.4.0 2.7.1; do /usr/bin/python3 tests/tools/record_kafka_files.py $release; done
+for release in 3.4.0 2.7.1; do scripts/python.sh tests/tools/record_kafka_files.py $release; done
 tests/tools/record_kafka_dumps.sh $newest
 
 work=$(mktemp -d)
@@ -28,5 +28,5 @@ for _ in $(seq 300); do
   (exec 3<> /dev/tcp/127.0.0.1/$broker) 2> /dev/null && break
   read -rt 0.2 < <(:) || true
 done
-/usr/bin/python3 tests/tools/record_describe_configs.py 127.0.0.1:$broker
+scripts/python.sh tests/tools/record_describe_configs.py 127.0.0.1:$broker
 git diff --stat -- tests/golden

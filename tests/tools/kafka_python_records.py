@@ -1,5 +1,5 @@
-#!/usr/bin/python3
-"""Prints record batches built by kafka-python (Debian's python3-kafka), one "<name> <hex>" per line."""
+#!/usr/bin/env python3
+"""Prints record batches built by kafka-python, one "<name> <hex>" per line."""
 
 from kafka import codec
 from kafka.record.default_records import DefaultRecordBatchBuilder

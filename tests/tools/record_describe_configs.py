@@ -14,7 +14,7 @@ import pathlib
 import sys
 import time
 
-from kafka.admin import ConfigResource, ConfigResourceType, KafkaAdminClient, NewTopic
+from kafka.admin import ConfigResource, ConfigResourceType, ConfigSourceType, KafkaAdminClient, NewTopic
 
 OUT = pathlib.Path(__file__).resolve().parent.parent / "golden" / "kafka_config"
 OWN = {"listeners", "zookeeper.connect", "log.dirs"}
@@ -25,13 +25,16 @@ def text(value):
 
 
 def record(admin, kind, name, path):
-    (response,) = admin.describe_configs([ConfigResource(kind, name)], include_synonyms=True)
+    described = admin.describe_configs([ConfigResource(kind, name)], include_synonyms=True, config_filter="all")
     with open(path, "w", encoding="utf-8") as f:
-        for key, value, read_only, source, sensitive, synonyms in response.resources[0][4]:
+        for key, entry in described[kind.name.lower()][name].items():
             if key in OWN:
                 continue
-            shown = " ".join(f"{n}={text(v)}@{s}" for n, v, s in synonyms)
-            f.write("\t".join([key, text(value), str(int(read_only)), str(source), str(int(sensitive)), shown]) + "\n")
+            shown = " ".join(
+                f"{s['name']}={text(s['value'])}@{ConfigSourceType[s['source']].value}" for s in entry["synonyms"]
+            )
+            numbers = entry["read_only"], ConfigSourceType[entry["config_source"]].value, entry["is_sensitive"]
+            print(key, text(entry["value"]), *map(int, numbers), shown, sep="\t", file=f)
 
 
 def main():

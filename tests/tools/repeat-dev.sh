@@ -14,5 +14,5 @@ for _ in 1 2; do
 done
 
 # The tests wait most of the time, so there are many more workers than cores.
-KZ_REPEAT=1 /usr/bin/python3 -m pytest -q -p no:cacheprovider -n 12 --dist loadgroup --tb=short \
+KZ_REPEAT=1 scripts/python.sh -m pytest -q -p no:cacheprovider -n 12 --dist loadgroup --tb=short \
   tests/e2e/dev/test_dev_consumers.py tests/interop/test_dev_consumer_clients.py "$@" 2>&1 | tee build/repeat-dev.log

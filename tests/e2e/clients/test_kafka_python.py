@@ -1,6 +1,7 @@
-"""Debian's kafka-python client: admin client, producer, consumer and consumer groups."""
+"""The kafka-python client: admin client, producer, consumer and consumer groups."""
 
 import contextlib
+import sys
 import threading
 
 import kafka
@@ -43,8 +44,6 @@ def test_topic_is_recreated_during_its_deletion(dev, admin, topic):
 
 @pytest.mark.parametrize("codec", [None, "gzip", "snappy", "lz4", "zstd"])
 def test_produce_and_consume(dev, topic, codec):
-    if codec in ("snappy", "lz4", "zstd") and not kafka.codec.__dict__[f"has_{codec}"]():
-        pytest.skip(f"kafka-python has no {codec} here")
     producer = kafka.KafkaProducer(bootstrap_servers=dev.bootstrap, compression_type=codec, acks="all")
     futures = [producer.send(topic, key=b"k%d" % i, value=b"v%d" % i, headers=[("h", b"x")]) for i in range(500)]
     offsets = [f.get(kzlib.LIMIT).offset for f in futures]
@@ -152,9 +151,9 @@ def test_scenario_producer_and_consumer_scripts(dev, tmp_path):
             .replace("139.196.169.148:7092", dev.bootstrap)
             .replace("139.196.169.148:7093", dev.bootstrap)
         )
-    out = kzlib.run("/usr/bin/python3", tmp_path / "producer.py", check=0)
+    out = kzlib.run(sys.executable, tmp_path / "producer.py", check=0)
     assert out.stdout == "Message sent successfully: Hello, Kafka!\n"
-    consumer = kzlib.Process(["/usr/bin/python3", "-u", tmp_path / "consumer.py"], tmp_path / "consumer.log")
+    consumer = kzlib.Process([sys.executable, "-u", tmp_path / "consumer.py"], tmp_path / "consumer.log")
     try:
         kzlib.wait_for("the message", lambda: "Message received: Hello, Kafka!" in consumer.output())
     finally:

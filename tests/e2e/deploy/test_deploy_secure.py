@@ -129,7 +129,7 @@ class SecureCluster:
             return False
         except ssl.SSLCertVerificationError:
             raise
-        except (ssl.SSLError, ConnectionError):
+        except ssl.SSLError, ConnectionError:
             return True
 
     def files(self):

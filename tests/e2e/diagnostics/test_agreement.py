@@ -227,4 +227,6 @@ def test_a_throttle_of_all_replicas_is_intended(observed):
     observed.expect("throttle_left")
     observed.run("configs", "set", "orders", "leader.replication.throttled.replicas=*", check=0)
     observed.expect()
-    assert observed.run("reassign-partitions", "--clear-throttles", check=0).stdout == "No throttles were left behind.\n"
+    assert (
+        observed.run("reassign-partitions", "--clear-throttles", check=0).stdout == "No throttles were left behind.\n"
+    )

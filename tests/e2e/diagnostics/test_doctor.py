@@ -144,7 +144,7 @@ def test_other_protocols(kz, tmp_path):
                     return
                 try:
                     context.wrap_socket(connection, server_side=True)
-                except (OSError, ssl.SSLError):
+                except OSError, ssl.SSLError:
                     connection.close()
 
         threading.Thread(target=serve, daemon=True).start()

@@ -6,6 +6,7 @@ import pathlib
 import re
 import shutil
 import signal
+import sys
 
 import pytest
 
@@ -829,7 +830,7 @@ def test_no_server_keeps_the_privileges_of_root(box, zookeeper, command, user):
     for task in pathlib.Path(f"/proc/{node.init()}/task").iterdir():
         try:
             status = {line.split()[0]: set(line.split()[1:]) for line in (task / "status").read_text().splitlines()}
-        except (FileNotFoundError, ProcessLookupError):  # a thread of the startup has ended
+        except FileNotFoundError, ProcessLookupError:  # a thread of the startup has ended
             continue
         assert status["Uid:"] == status["Gid:"] == {str(user)} and (
             status["Groups:"] == {"6"} if "groups" in command else "0" not in status["Groups:"] or user == 0
@@ -1263,7 +1264,7 @@ def test_cub_and_dub(kz, dev, tmp_path):
     port = kzlib.free_port()
     (tmp_path / "config").write_text('{"compatibilityLevel": "NONE"}')
     web = kzlib.Process(
-        ["/usr/bin/python3", "-m", "http.server", "-b", "127.0.0.1", "-d", tmp_path, port], tmp_path / "web.log"
+        [sys.executable, "-m", "http.server", "-b", "127.0.0.1", "-d", tmp_path, port], tmp_path / "web.log"
     )
     try:
         assert (

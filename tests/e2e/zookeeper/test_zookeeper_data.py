@@ -104,7 +104,7 @@ def test_acknowledged_writes_survive_sigkill_at_any_moment(kz, tmp_path):
             try:
                 if result.get(timeout=kzlib.LIMIT):
                     acknowledged.append(i)
-            except (KazooException, c.handler.timeout_exception):
+            except KazooException, c.handler.timeout_exception:
                 pass
         c.stop()
         c.close()

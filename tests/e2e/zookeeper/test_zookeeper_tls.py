@@ -149,7 +149,7 @@ def test_each_failed_handshake_is_logged_once(server, ca, tmp_path):
                     )
                 sock.sendall(b"ruok")
                 assert sock.recv(4) == b""
-            except (ssl.SSLError, ConnectionError):
+            except ssl.SSLError, ConnectionError:
                 pass
 
         return attempt

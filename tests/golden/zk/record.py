@@ -98,7 +98,7 @@ class Conn:
     def receive(self):
         try:
             body = self.exactly(struct.unpack(">i", self.exactly(4))[0])
-        except (EOFError, ConnectionError):
+        except EOFError, ConnectionError:
             out.append(f"x {self.name}")
             return None
         out.append(f"< {self.name} {body.hex()}")

@@ -64,7 +64,7 @@ def once(c, client, n, kind, key, known):
     except BadVersionError:
         r["return"] = time.monotonic_ns()
         known.pop(key, None)
-    except (KazooException, c.handler.timeout_exception):
+    except KazooException, c.handler.timeout_exception:
         r["return"] = -1
     if not c.client_id or c.client_id[0] != r["session"]:
         r["session"] = 0  # the session changed during the operation

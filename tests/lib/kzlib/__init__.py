@@ -31,6 +31,7 @@ from kzlib.process import (
     four_letter,
     free_port,
     freeze,
+    interop_python,
     kill_processes,
     module_command,
     processes,

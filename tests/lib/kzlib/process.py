@@ -76,7 +76,7 @@ def wait_for(what, condition, seconds=LIMIT, pause=0.02):
             value = condition()
             if value:
                 return value
-        except (ProcessExited, NameError):
+        except ProcessExited, NameError:
             raise
         except Exception as e:
             last = e
@@ -218,7 +218,7 @@ class Process:
                 self._logger = self._logger or next((t for t, name in self.threads().items() if name == "logger"), None)
                 stat = pathlib.Path(f"/proc/{self.pid}/task/{self._logger}/stat")
                 return not self._logger or _state(stat.read_text()) not in ("R", "D")
-            except (FileNotFoundError, ProcessLookupError):  # the process has exited
+            except FileNotFoundError, ProcessLookupError:  # the process has exited
                 return True
 
         if self.p.returncode is None:
@@ -282,3 +282,9 @@ def strip_timestamps(text):
 def module_command(module):
     """Returns the command line that runs a module of this package as a program."""
     return ["env", f"PYTHONPATH={REPO / 'tests/lib'}", sys.executable, "-m", module]
+
+
+def interop_python() -> str:
+    """Returns the path of the Python that also has the packages of tests/interop/requirements.txt."""
+    script = "import sys; print(sys.executable, end='')"
+    return run(REPO / "scripts/python.sh", "--env", "interop", "-c", script, timeout=10 * LIMIT, check=0).stdout

@@ -10,7 +10,7 @@ from testcontainers.community.kafka import KafkaContainer
 image, mode = sys.argv[1:]
 definition = KafkaContainer(image)
 with definition.with_kraft() if mode == "kraft" else definition as container:
-    settings = {"bootstrap_servers": container.get_bootstrap_server(), "api_version_auto_timeout_ms": 60000}
+    settings = {"bootstrap_servers": container.get_bootstrap_server(), "bootstrap_timeout_ms": 60000}
     producer = KafkaProducer(**settings)
     producer.send("greetings", b"hello").get()
     producer.close()

@@ -6,7 +6,6 @@ of them, and a test that expects one sets it itself."""
 
 import os
 import re
-import site
 import tempfile
 
 import pytest
@@ -42,7 +41,6 @@ def pytest_configure(config):
     if "KZ_ASSERT_NONBLOCKING" not in os.environ:
         patch.setenv("KZ_ASSERT_NONBLOCKING", "1")  # a broker aborts if a reactor or control thread accesses a file
     patch.setenv("PATH", f"{os.environ['PATH']}:/usr/sbin:/sbin")  # Debian gives these only to root
-    patch.setenv("PYTHONUSERBASE", site.getuserbase())  # child processes find the same packages with another HOME
     bypassed = os.environ.get("no_proxy") or os.environ.get("NO_PROXY")
     if bypassed != "*":
         bypass_proxy(patch, ",".join(filter(None, [bypassed, "localhost,127.0.0.1,::1"])))

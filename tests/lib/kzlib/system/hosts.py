@@ -6,10 +6,13 @@ import contextlib
 import json
 import os
 import pathlib
+import shlex
 import shutil
 import signal
 import socket
 import subprocess
+import sys
+import sysconfig
 import tempfile
 import threading
 
@@ -112,6 +115,7 @@ class NetworkHost:
         ):
             self.run("ip", *argv)
         self.run("hostname", name)
+        self.run("mount", "--rbind", sys.base_prefix, cluster.dir / "python-home")
         for directory in ("/usr/local", "/opt"):
             self.hide(directory, keep=kzlib.REPO)
         self.run("mount", "--bind", cluster.hosts_file, "/etc/hosts")
@@ -162,7 +166,13 @@ class NetworkHost:
         )
 
 
-SSH = """#!/usr/bin/python3
+# The tests' Python may be installed in a directory that the hosts hide. Each host therefore mounts it a second time.
+PYTHON = """#!/bin/sh
+home=${{0%/*}}/python-home
+PYTHONHOME=$home PYTHONPATH={packages} LD_LIBRARY_PATH=$home/lib exec "$home/bin/python{version}" "$@"
+""".format(packages=shlex.quote(sysconfig.get_path("purelib")), version=sysconfig.get_python_version())
+
+SSH = """#!/usr/bin/env tests-python
 import json, socket, sys
 s = socket.socket(socket.AF_UNIX)
 s.connect("{dir}/sshd")
@@ -179,7 +189,8 @@ tar -C "$(dirname "$source")" -c "$(basename "$source")" | ssh "${host%%:*}" "ta
 
 
 class Network(Processes):
-    """A set of named hosts. On each host, `ssh NAME CMD` runs CMD on host NAME, and `rsync` copies files to it."""
+    """A set of named hosts. On each host, `ssh NAME CMD` runs CMD on host NAME, and `rsync` copies files to it.
+    `tests-python` is the Python of the tests, with their packages."""
 
     def __init__(self, hosts):
         super().__init__("-n")
@@ -190,7 +201,8 @@ class Network(Processes):
         self.ip("link", "add", "br0", "type", "bridge")
         self.ip("link", "set", "br0", "up")
         self.path = f"{self.dir}:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
-        for name, text in (("ssh", SSH.replace("{dir}", str(self.dir))), ("rsync", RSYNC)):
+        (self.dir / "python-home").mkdir()
+        for name, text in (("tests-python", PYTHON), ("ssh", SSH.replace("{dir}", str(self.dir))), ("rsync", RSYNC)):
             (self.dir / name).write_text(text)
             (self.dir / name).chmod(0o755)
         self.sshd = socket.create_server(str(self.dir / "sshd"), family=socket.AF_UNIX)

@@ -10,6 +10,7 @@ import os
 import pathlib
 import socket
 import subprocess
+import sys
 import tempfile
 
 import kzlib
@@ -115,7 +116,7 @@ class Lab:
         self.run("sh", "-ec", PRIVATE_SYSTEM, cwd=self.dir / "system", check=0)
         with self.network(), socket.socket(type=socket.SOCK_DGRAM) as server:
             server.bind(("127.0.0.1", 53))
-            self.name_server = subprocess.Popen(self.argv("/usr/bin/python3", "-c", NAME_SERVER), stdin=server)
+            self.name_server = subprocess.Popen(self.argv(sys.executable, "-c", NAME_SERVER), stdin=server)
 
     def argv(self, *argv, cwd="/"):
         """Returns the command line that runs `argv` in the lab. PIDs in the lab differ from the machine's."""

@@ -89,7 +89,7 @@ class Dynamic(Ensemble):
                 try:
                     if self.files(sid)[2] != version:
                         return False
-                except (KeyError, FileNotFoundError):
+                except KeyError, FileNotFoundError:
                     return False
             return True
 

@@ -44,7 +44,7 @@ class ZkLoad:
                 if i % 5 == 0:
                     self.deleted.append(path)  # first, because a delete without a response may have succeeded
                     c.delete(path)
-            except (ConnectionLoss, BadVersionError):
+            except ConnectionLoss, BadVersionError:
                 # The outcome of this or the previous request is unknown, so read the current version.
                 try:
                     version = c.retry(lambda: c.sync(f"/load{n}") and c.get(f"/load{n}"))[1].version

@@ -107,7 +107,7 @@ class ZkConnection:
     def frame(self, payload):
         try:
             self.socket.sendall(i32(len(payload)) + payload)
-        except (BrokenPipeError, ConnectionResetError):
+        except BrokenPipeError, ConnectionResetError:
             pass  # the next read raises Closed
 
     def read_exactly(self, n):
