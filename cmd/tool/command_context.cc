@@ -1,5 +1,6 @@
 #include "cmd/tool/command_context.h"
 
+#include <termios.h>
 #include <unistd.h>
 
 #include <cstdio>
@@ -44,9 +45,22 @@ bool CommandContext::strict() const { return format != Format::kClassic || stric
 bool can_ask() { return isatty(STDIN_FILENO) == 1 && isatty(STDERR_FILENO) == 1; }
 
 bool ask_to(const std::string& action) {
+  // A line editor has turned off the echo. The lines that were pasted after its command are not an answer.
+  termios saved{};
+  const bool raw = ::tcgetattr(STDIN_FILENO, &saved) == 0 && (saved.c_lflag & ICANON) == 0;
+  termios cooked = saved;
+  cooked.c_lflag |= ICANON | ECHO;
+  if (raw) ::tcsetattr(STDIN_FILENO, TCSAFLUSH, &cooked);
   std::fprintf(stderr, "%s? [y/N] ", (upper(action.substr(0, 1)) + action.substr(1)).c_str());
   std::string reply;
-  return std::getline(std::cin, reply) && is_affirmative(reply);
+  const bool answered = static_cast<bool>(std::getline(std::cin, reply));
+  if (!answered) {  // Ctrl-D declines only this question
+    std::fputc('\n', stderr);
+    std::cin.clear();
+    std::clearerr(stdin);
+  }
+  if (raw) ::tcsetattr(STDIN_FILENO, TCSANOW, &saved);
+  return answered && is_affirmative(reply);
 }
 
 bool is_affirmative(std::string_view reply) { return lower(reply) == "y" || lower(reply) == "yes"; }

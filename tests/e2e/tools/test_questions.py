@@ -109,10 +109,15 @@ def test_deleteall_asks_in_the_interactive_shell(dev, tmp_path):
     zk_cli(dev, "create", "/typed")
     t = Terminal([dev.kz, "zk-cli", "-server", dev.zookeeper], tmp_path)
     t.expect(r"CONNECTED\) 0\] ")
+    t.type("deleteall /typed\ry\r")  # a pasted line is no answer
+    t.expect(QUESTION)
+    t.type("\x04")
+    t.expect(r"CONNECTED\) 1\] ")
+    zk_cli(dev, "stat", "/typed")
     t.type("deleteall /typed\r")
     t.expect(QUESTION)
-    t.type("y\r")
-    t.expect(r"CONNECTED\) 1\] ")
+    t.type("yes\r")
+    t.expect(r"yes\s.*CONNECTED\) 2\] ")
     t.type("quit\r")
     assert t.end() == 0
     zk_cli(dev, "stat", "/typed", check=1)
