@@ -1,10 +1,49 @@
 #include "core/admin/throttles.h"
 
+#include <map>
 #include <utility>
 
 #include "core/admin/configs.h"
+#include "core/admin/quotas.h"
+#include "core/admin/reassignments.h"
+#include "core/admin/rebalance_run_record.h"
+#include "core/admin/topics.h"
 
 namespace kz::admin {
+namespace {
+
+constexpr Duration kRebalanceGapMax = ms(1000);  // between two moves; twice the longest pause of a run
+
+Task<bool> has_unfinished_rebalance(Client& client) {
+  DescribeQuotasOptions run;
+  run.entity.push_back({"client-id", kRebalanceRunClientId});
+  const auto records = co_await describe_client_quotas(client, std::move(run));
+  co_return records && !records->empty();
+}
+
+Task<AdminResult<std::map<TopicPartition, std::vector<BrokerId>>>> fetch_all_replicas(Client& client) {
+  KZ_CO_TRY(const Topics topics, co_await list_topics(client));
+  std::map<TopicPartition, std::vector<BrokerId>> out;
+  for (const auto& topic : topics) {
+    for (const auto& p : topic.second.partitions) out[{topic.first, p.first}] = p.second.replicas;
+  }
+  co_return std::move(out);
+}
+
+// A run that was killed is unfinished too, but it starts no further move.
+Task<AdminResult<bool>> is_rebalance_running(Client& client) {
+  if (!co_await has_unfinished_rebalance(client)) co_return false;
+  KZ_CO_TRY(const auto before, co_await fetch_all_replicas(client));
+  co_await client.sleep(kRebalanceGapMax);
+  KZ_CO_TRY(const auto after, co_await fetch_all_replicas(client));
+  if (after != before) co_return true;
+  ListReassignmentsOptions all;
+  KZ_CO_TRY(const Reassignments active, co_await list_reassignments(client, std::move(all)));
+  const bool unfinished = co_await has_unfinished_rebalance(client);
+  co_return !active.empty() || !unfinished;
+}
+
+}  // namespace
 
 Task<AdminResult<LeftThrottles>> find_left_throttles(Client& client, std::set<BrokerId> brokers,
                                                      std::vector<std::string> topics) {
@@ -20,6 +59,8 @@ Task<AdminResult<LeftThrottles>> find_left_throttles(Client& client, std::set<Br
     }
   }
   if (found.brokers.empty()) co_return std::move(found);
+  KZ_CO_TRY(const bool in_use, co_await is_rebalance_running(client));
+  if (in_use) co_return LeftThrottles();
 
   DescribeConfigsOptions lists{.names = std::move(topics)};
   lists.keys = std::vector<std::string>{kLeaderThrottledReplicas, kFollowerThrottledReplicas};

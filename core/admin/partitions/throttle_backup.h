@@ -16,12 +16,12 @@
 #include <string>
 #include <string_view>
 
+#include "core/admin/rebalance_run_record.h"
 #include "core/base/ids.h"
 
 namespace kz::admin {
 
 inline constexpr const char* kThrottleBackupQuotaKey = "controller_mutation_rate";
-inline constexpr const char* kRebalanceRunClientId = "kz-rebalance.run";
 
 // The values of the leader and follower throttle keys of a topic or broker. nullopt means that the key is not set.
 struct ThrottleValues {

@@ -222,6 +222,17 @@ def test_the_throttle_of_a_broker_that_died_during_a_decommission(observed):
 
 
 @pytest.mark.slow
+def test_a_running_rebalance_has_left_no_throttle(observed):
+    observed.create("many", ",".join("0" * 90))
+    words = "rebalance", "--topic", "many", "--throttle", "1000000", "--max-disk-usage", "100", "-b", observed.address
+    with subprocess.Popen([observed.kz, *words], stdout=subprocess.DEVNULL) as rebalance:
+        codes = set()
+        while rebalance.poll() is None:
+            codes |= {finding["code"] for finding in observed.printed("status")["warnings"]}
+    assert rebalance.returncode == 0 and "throttle_left" not in codes
+
+
+@pytest.mark.slow
 def test_a_throttle_of_all_replicas_is_intended(observed):
     observed.run("configs", "--alter", "--broker", 0, "--add-config", "leader.replication.throttled.rate=9999", check=0)
     observed.expect("throttle_left")
