@@ -78,6 +78,12 @@ std::optional<std::string> acl_never_matches(const AclResource& resource, const 
     return fmt::format("No client has the principal '{}'; write it as in User:{}", entry.principal,
                        name.empty() ? "alice" : trim(name));
   }
+  if (entry.host.contains('/')) {
+    return fmt::format(
+        "A cluster with ZooKeeper matches no range such as '{}'; add a rule for each address. "
+        "For Apache Kafka 4.4, which has ranges, use kafka-acls.sh",
+        entry.host);
+  }
   if (entry.host != "*" && !is_client_address(entry.host)) {
     return fmt::format("No client has the host '{}'; use * or an IP address, such as 127.0.0.1 or 0:0:0:0:0:0:0:1",
                        entry.host);

@@ -119,7 +119,7 @@ void explain_quota(const std::string& name, std::vector<ExplainedKey>& out) {
 }
 
 std::string zoo_key_location(const zk::ConfigKey& key, const std::string& name) {
-  if (key.has(zk::ConfigKey::kFileOnly)) return "zoo.cfg";
+  if (key.has(zk::ConfigKey::kFileOnly) || key.has(zk::ConfigKey::kMembership)) return "zoo.cfg";
   return key.has(zk::ConfigKey::kUnprefixed) ? "-D" + name + " in SERVER_JVMFLAGS; kz also reads it from zoo.cfg"
                                              : "zoo.cfg, or -Dzookeeper." + name + " in SERVER_JVMFLAGS";
 }

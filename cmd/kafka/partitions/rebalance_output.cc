@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <set>
 
+#include "cmd/cli/command.h"
 #include "core/text/byte_size.h"
 
 namespace kz::cmd {
@@ -66,13 +67,13 @@ void print_rebalance_warnings(CommandContext& context, const admin::RebalancePla
   }
   if (const int64_t others = std::ssize(plan.skipped) - leaderless; others > 0) {
     context.print_notice(fmt::format(
-        "warning: skipping {} with an offline replica on {}\n  bring the replicas back, or replace them with `kz "
-        "decommission BROKER`",
-        partition_count_text(others), admin::brokers_text({offline.begin(), offline.end()})));
+        "warning: skipping {} with an offline replica on {}\n  bring the replicas back, or replace them with {}",
+        partition_count_text(others), admin::brokers_text({offline.begin(), offline.end()}),
+        suggest({"kz", "decommission", "BROKER"})));
   }
   if (leaderless > 0) {
-    context.print_notice(fmt::format("warning: skipping {} without a leader to copy from\n  `kz status` shows why",
-                                     partition_count_text(leaderless)));
+    context.print_notice(fmt::format("warning: skipping {} without a leader to copy from\n  {} shows why",
+                                     partition_count_text(leaderless), suggest({"kz", "status"})));
   }
   for (const admin::BrokerChange& broker : plan.brokers) {
     if (!broker.disk_limited) continue;
@@ -81,9 +82,9 @@ void print_rebalance_warnings(CommandContext& context, const admin::RebalancePla
   }
   if (plan.leaders_to_elect > 0) {
     context.print_notice(fmt::format(
-        "warning: the preferred replica does not lead {}, and this plan does not change that\n  elect it with `kz "
-        "leader-election --election-type preferred --all-topic-partitions`",
-        partition_count_text(plan.leaders_to_elect)));
+        "warning: the preferred replica does not lead {}, and this plan does not change that\n  elect it with {}",
+        partition_count_text(plan.leaders_to_elect),
+        suggest({"kz", "leader-election", "--election-type", "preferred", "--all-topic-partitions"})));
   }
   if (plan.resumes)
     context.print_notice("An earlier run has not finished. This run takes over its moves and throttles.");

@@ -202,6 +202,7 @@ def test_options_that_name_a_file_take_a_pipe(dev, topic):
 
 def test_small_commands(kz, own_dev):
     assert kzlib.run(kz, "config", "explain", "retention.ms", check=0).stdout.startswith("retention.ms")
+    assert "-Dzookeeper" not in kzlib.run(kz, "config", "explain", "server.3", check=0).stdout
     assert "complete -c kz" in kzlib.run(kz, "completion", env={"SHELL": "/usr/bin/fish"}, check=0).stdout
     text = kzlib.run(kz, "deploy", "logs", "--help", check=0).stdout
     assert "--follow" in text and "--throttle" not in text and "rollback" not in text
