@@ -29,6 +29,7 @@ def test_a_conflict_shows_the_new_plan(ui, zk, topic):
     zk.create(f"/{topic}/new")
     ui.click("Apply")
     expect(ui.dialog.get_by_role("alert")).to_contain_text("Changed since the preview")
+    expect(ui.dialog.get_by_role("alert")).to_contain_text("Check the new preview above")
     expect(ui.dialog.get_by_role("table")).to_contain_text(f"/{topic}/new")
     assert len(zk.get_children(f"/{topic}")) == 2
     ui.apply()

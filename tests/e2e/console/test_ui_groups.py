@@ -115,6 +115,29 @@ def test_a_consumer_that_is_stuck_before_its_first_commit(cluster, api, topic):
     assert api.get("group", group=topic)["lag"] == 499
 
 
+def test_the_offsets_of_a_topic_that_is_being_read_are_not_offered_for_deletion(cluster, api, topic):
+    fill(cluster, topic, 5)
+    commit(api, topic, 1)
+    with member(cluster, topic) as consumer:
+        kzlib.wait_for("a record", lambda: consumer.poll(0.1))
+        error = api.error("delete-offsets", {"group": topic, "topic": topic}, dry_run=True)
+    assert (error["message"], error["hint"]) == (f"Group {topic} is reading topic {topic}", "stop its consumers first")
+
+
+@pytest.mark.parametrize("path", ["delete-offsets", "delete-groups"])
+def test_a_deletion_conflicts_with_a_later_commit_and_can_be_applied_again(cluster, api, topic, path):
+    fill(cluster, topic, 5)
+    commit(api, topic, 1)
+    body = {"groups": [topic]} if path == "delete-groups" else {"group": topic, "topic": topic}
+    outdated = {**body, **api.post(path, body, dry_run=True)["apply"]}
+    commit(api, topic, 2)
+    assert "was 1 and is now 2" in api.error(path, outdated)["message"]
+    plan = {**body, **api.post(path, body, dry_run=True)["apply"]}
+    for _ in range(2):
+        api.post(path, plan)
+        assert api.error(path, body, dry_run=True)["code"] == "not_found"
+
+
 def test_a_group_behind_an_open_transaction(cluster, api, topic):
     fill(cluster, topic, 2)
     producer = open_transaction(cluster.bootstrap, topic)

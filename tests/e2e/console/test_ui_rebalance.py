@@ -419,6 +419,15 @@ def test_a_plan_shows_the_real_leaders_and_an_election_elects_those_previewed(ap
     assert api.post("elect-leaders", body)["changes"] == []
 
 
+def test_an_election_conflicts_if_its_replica_has_gone_down(api, cluster, topic):
+    create(api, cluster, topic, "0:2")
+    reassign(api, topic, [2, 0])
+    body = previewed(api, "elect-leaders", {"partitions": [{"topic": topic, "partition": 0}]})
+    stop_broker_2(api)
+    kzlib.wait_for("the smaller ISR", lambda: api.get(f"topics/{topic}")["partitions"][0]["isr"] == [0])
+    assert "no longer in sync" in api.error("elect-leaders", body)["message"]
+
+
 def test_adding_partitions_checks_the_previewed_count(api, cluster, topic):
     create(api, cluster, topic, "0")
     path = f"topics/{topic}/partitions"

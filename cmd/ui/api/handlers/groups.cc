@@ -258,6 +258,15 @@ Response delete_offsets(Call& call) {
   call.needs(kafka::AclOperation::kDelete, kafka::ResourceType::kGroup, group);
   call.needs(kafka::AclOperation::kRead, kafka::ResourceType::kTopic, topic);
   const admin::GroupSet groups = admin::group_set({group});
+  // The commits of a running consumer would make each Apply a conflict, which hides the cause.
+  auto described = co_await admin::describe_groups(call.client(), groups);
+  const auto reads_topic = [&topic](const admin::GroupMember& member) {
+    return std::ranges::count(member.assignment, topic, &TopicPartition::topic) > 0;
+  };
+  if (described[group] && std::ranges::any_of(described[group]->members, reads_topic)) {
+    co_return api_failure(ApiErrc::kConflict, fmt::format("Group {} is reading topic {}", group, topic),
+                          "stop its consumers first");
+  }
   auto fetched = co_await admin::fetch_committed_offsets(call.client(), groups);
   if (!fetched[group]) co_return std::unexpected(fetched[group].error());
   admin::DeleteOffsetsPlan plan{group};
@@ -267,6 +276,7 @@ Response delete_offsets(Call& call) {
     plan.partitions.insert(entry.first);
     call.change.add(entry.first.text(), std::to_string(entry.second), std::nullopt);
   }
+  if (plan.partitions.empty() && !call.basis.empty()) co_return call.change_result();  // a repeated Apply
   if (plan.partitions.empty())
     co_return api_failure(ApiErrc::kNotFound, fmt::format("Group {} has no offsets for topic {}", group, topic));
   call.change.warnings.emplace_back("If the group reads this topic again, it starts where its auto.offset.reset says.");
@@ -284,7 +294,12 @@ Response delete_groups(Call& call) {
   KZ_CO_RETURN_IF_ERROR(co_await call.connect());
   call.change.summary = "Delete " + name_or_count(names, "group");
   ShellCommand command = call.cluster->command("consumer-groups").word("--delete");
+  const admin::GroupSet groups = admin::group_set(names);
+  auto fetched = co_await admin::fetch_committed_offsets(call.client(), groups);
   for (const std::string& name : names) {
+    uint64_t sum = 0;
+    for (const auto& entry : fetched[name].value_or(admin::GroupOffsets())) sum += static_cast<uint64_t>(entry.second);
+    KZ_CO_RETURN_IF_ERROR(call.based_on("the sum of the offsets of group " + name, std::to_string(sum), "0"));
     call.change.add(name, "the group and its committed offsets", std::nullopt);
     command.option("--group", name);
   }
@@ -293,9 +308,11 @@ Response delete_groups(Call& call) {
   std::vector<decltype(&admin::delete_groups)> steps(1, admin::validate_delete_groups);
   if (!call.dry_run) steps.push_back(admin::delete_groups);
   for (const auto step : steps) {
-    const auto results = co_await step(call.client(), admin::group_set(names));
+    const auto results = co_await step(call.client(), groups);
     for (const auto& result : results) {
       if (result.second) continue;
+      // The group has gone since the preview, perhaps through an earlier Apply.
+      if (!call.basis.empty() && result.second.error().kafka_error == kafka::ErrorCode::kGroupIdNotFound) continue;
       call.needs(kafka::AclOperation::kDelete, kafka::ResourceType::kGroup, result.first);
       ApiError error = result.second.error();
       error.message = "Group " + result.first + ": " + error.message;

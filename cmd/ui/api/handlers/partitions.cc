@@ -218,6 +218,9 @@ Response elect_leaders(Call& call) {
   if (!listed.empty()) call.change.apply["partitions"] = listed;
   // An empty basis would let Apply elect whatever needs it by then.
   if (listed.empty() && call.dry_run) KZ_CO_RETURN_IF_ERROR(call.based_on("the leaders to elect", "none"));
+  if (plan.out_of_sync > 0 && !call.basis.empty() && !call.basis.contains("the leaders to elect"))
+    co_return api_failure(ApiErrc::kConflict, "Changed since the preview: a replica to elect is no longer in sync",
+                          "nothing was changed; preview it again");
   if (plan.out_of_sync > 0)
     call.change.warnings.push_back(
         fmt::format("The preferred replica of {} partition(s) is not in sync.", plan.out_of_sync));

@@ -1,7 +1,7 @@
 // The one dialog through which every change goes: an optional form, then a preview with the equivalent command.
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { toFailure, type ChangeRequest, type Failure } from "../api/client";
+import { ApiError, toFailure, type ChangeRequest, type Failure } from "../api/client";
 import { reloadAll } from "../api/query";
 import type { Schema } from "../api/types";
 import { t } from "../i18n";
@@ -96,7 +96,8 @@ export function ChangeDialog({ title, request, destructive, onApplied, children 
       .catch(async (error: Error) => {
         if (!body.current) showToast(t("Failed: {change}. {reason}", { change: title, reason: error.message }), "bad");
         // The plan is outdated, so the message comes with a new one, or else with the form.
-        else if (toFailure(error).code === "conflict") await preview().catch(back);
+        else if (toFailure(error).code === "conflict" && (await preview().then(() => true, back)))
+          throw new ApiError({ ...toFailure(error), hint: t("Check the new preview above before you apply it.") });
         throw error;
       })
       .finally(reloadAll);

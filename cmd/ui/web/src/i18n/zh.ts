@@ -314,6 +314,8 @@ export const zh = {
   "No quorum": "未达法定人数",
   "No quotas": "暂无配额",
   "No reassignment is in progress": "没有进行中的重分配",
+  "Check the new preview above before you apply it.": "上方的预览已更新，请核对后再应用。",
+  "No records in the partitions that could be read": "可读取的分区中没有消息",
   "No records": "暂无消息",
   "No records are being produced right now.": "当前没有消息写入。",
   "No records at this position": "此位置没有消息",

@@ -29,7 +29,9 @@ export function RecordPages(props: ReaderProps) {
             {...props}
             records={records}
             empty={
-              positioned ? (
+              progress.left_out?.length ? (
+                <Empty title={t("No records in the partitions that could be read")} />
+              ) : positioned ? (
                 <Empty title={t("No records at this position")} />
               ) : (
                 <Empty title={t("No records")} text={t("Produce a record, or start the live tail to wait for one.")} />
