@@ -14,6 +14,7 @@ ENV = {
     "TESTCONTAINERS_HOST_OVERRIDE": "127.0.0.1",
     "TESTCONTAINERS_CONNECTION_MODE": "docker_host",
     "PYTHONPATH": "lib",
+    **kzlib.default_jdk_env(),
 }
 COMMANDS = {
     "python": [sys.executable, "main.py"],
@@ -26,8 +27,9 @@ COMMANDS = {
 @pytest.fixture(scope="module")
 def programs():
     """Builds the programs. This runs outside the lab's network, because it downloads their dependencies."""
+    script = kzlib.REPO / "tests/tools/testcontainers.sh"
     for language in COMMANDS:
-        kzlib.run(kzlib.REPO / "tests/tools/testcontainers.sh", language, check=0, timeout=1800)
+        kzlib.run(script, language, env=kzlib.default_jdk_env(), check=0, timeout=1800)
     return kzlib.peers() / "testcontainers"
 
 

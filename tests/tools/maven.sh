@@ -5,11 +5,9 @@ mkdir -p $peers
 
 # Downloads jars and their dependencies. Usage: maven DIRECTORY GROUP:ARTIFACT:VERSION...
 maven() {
-  local dir=$peers/$1 group artifact release
+  local dir=$peers/$1 group artifact release pom
   shift
-  [ -e "$dir/.complete" ] && return
-  mkdir -p "$dir"
-  {
+  pom=$(
     echo '<project xmlns="http://maven.apache.org/POM/4.0.0"><modelVersion>4.0.0</modelVersion>'
     echo '<groupId>kz</groupId><artifactId>peers</artifactId><version>1</version><dependencies>'
     for wanted in "$@"; do
@@ -17,7 +15,11 @@ maven() {
       echo "<dependency><groupId>$group</groupId><artifactId>$artifact</artifactId><version>$release</version></dependency>"
     done
     echo '</dependencies></project>'
-  } > "$dir/pom.xml"
+  )
+  [ -e "$dir/.complete" ] && [ "$(cat "$dir/pom.xml")" = "$pom" ] && return
+  rm -rf "$dir"  # it may have the jars of other releases
+  mkdir -p "$dir"
+  echo "$pom" > "$dir/pom.xml"
   echo "fetching ${dir##*/}"
   mvn -q -B -f "$dir/pom.xml" dependency:copy-dependencies -DoutputDirectory=libs -DexcludeArtifactIds="${exclude:-none}" \
     > "$dir/mvn.log" 2>&1 || { tail -5 "$dir/mvn.log" >&2; exit 1; }

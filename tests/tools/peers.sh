@@ -2,7 +2,7 @@
 # Downloads the third-party servers and clients that Debian does not package into build/peers. Does nothing if they are present.
 # Maven Central: Apache Kafka 2.7.1, 3.4.0, 3.9.1 and 4.4.0 (with Kafka Streams), Apache ZooKeeper 3.5 to 3.9, Curator, Avro,
 # the Prometheus JMX exporter.
-# npm: kafkajs, node-zookeeper-client. PyPI: kazoo's sources and tests, confluent-kafka and its serializers. Debian: promtool, etcd.
+# npm: kafkajs, node-zookeeper-client. PyPI: tests/interop/requirements.txt, into build/python. Debian: promtool, etcd.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 source tests/tools/maven.sh
@@ -25,8 +25,8 @@ exclude=logback-core,logback-classic maven zookeeper-3.9.4 org.apache.zookeeper:
   org.eclipse.jetty:jetty-servlet:9.4.57.v20241219 com.fasterxml.jackson.core:jackson-databind:2.15.2
 # ZooKeeper's archive has JLine for zkCli.sh, but its Maven artifact does not depend on it.
 maven jline jline:jline:2.14.6
-maven curator org.apache.curator:curator-recipes:5.5.0 org.apache.curator:curator-x-discovery:5.5.0 org.slf4j:slf4j-simple:1.7.36
-maven avro org.apache.avro:avro:1.12.0
+maven curator org.apache.curator:curator-recipes:5.9.0 org.apache.curator:curator-x-discovery:5.9.0 org.slf4j:slf4j-simple:1.7.36
+maven avro org.apache.avro:avro:1.12.2
 for release in 0.20.0 1.0.1; do
   maven jmx-exporter-$release io.prometheus.jmx:jmx_prometheus_javaagent:$release
 done
@@ -44,35 +44,8 @@ if [ ! -e $peers/npm/node_modules/node-zookeeper-client ]; then
   (cd $peers/npm && npm init -y > /dev/null && npm install --no-audit --no-fund --silent kafkajs@2.2.4 node-zookeeper-client@1.1.3 > npm.log 2>&1) || { tail -5 $peers/npm/npm.log >&2; exit 1; }
 fi
 
-# Only kazoo's sdist contains its tests. The other packages are their dependencies.
-if [ ! -e $peers/kazoo/.complete ]; then
-  echo "fetching kazoo"
-  rm -rf $peers/kazoo
-  mkdir -p $peers/kazoo
-  (cd $peers/kazoo && /usr/bin/python3 -m pip download -q --no-deps --no-binary kazoo kazoo==2.11.0 &&
-    /usr/bin/python3 -m pip install -q --root-user-action ignore --target lib ./kazoo-2.11.0.tar.gz pyjks==20.0.0 pyOpenSSL==23.2.0 \
-      objgraph==3.6.1 pytest==7.4.4 pytest-timeout==2.2.0 gevent==23.9.1 eventlet==0.35.2 pure_sasl==0.6.2) > $peers/kazoo.log 2>&1 || { tail -5 $peers/kazoo.log >&2; exit 1; }
-  touch $peers/kazoo/.complete
-fi
-
-# Debian 12's librdkafka predates the consumer protocol of KIP-848. The wheel contains a current one.
-if [ ! -e $peers/confluent-kafka-2.16.1/.complete ]; then
-  echo "fetching confluent-kafka"
-  rm -rf $peers/confluent-kafka-2.16.1
-  /usr/bin/python3 -m pip install -q --root-user-action ignore --only-binary :all: --target $peers/confluent-kafka-2.16.1 \
-    confluent-kafka==2.16.1 > $peers/confluent-kafka.log 2>&1 || { tail -5 $peers/confluent-kafka.log >&2; exit 1; }
-  touch $peers/confluent-kafka-2.16.1/.complete
-fi
-
-# Confluent's serializers with fastavro, and Google's compiler of .proto files.
-if [ ! -e $peers/schema-serializers/.complete ]; then
-  echo "fetching Confluent's serializers"
-  rm -rf $peers/schema-serializers
-  /usr/bin/python3 -m pip install -q --root-user-action ignore --only-binary :all: --target $peers/schema-serializers \
-    'confluent-kafka[avro,json,protobuf]==2.16.1' fastavro==1.14.0 protobuf==7.37.1 grpcio-tools==1.86.1 \
-    > $peers/schema-serializers.log 2>&1 || { tail -5 $peers/schema-serializers.log >&2; exit 1; }
-  touch $peers/schema-serializers/.complete
-fi
+# Created here, so that no test has to wait for pip.
+scripts/python.sh --env interop -c ''
 
 # Installing these packages would start a service, so they are only unpacked.
 for entry in prometheus:promtool etcd-server:etcd; do
