@@ -5,7 +5,7 @@ set -eu
 sysroot=${1:-}
 cd "$(dirname "$0")/.."
 packages="libboost1.81-dev libbsd-dev libc6-dev libcli11-dev libdeflate-dev libedit-dev libfmt-dev libjemalloc-dev libkeyutils-dev liblz4-dev
-libmd-dev libncurses-dev libprotobuf-dev libre2-dev libsnappy-dev libspdlog-dev libssl-dev libstdc++-12-dev libtomlplusplus-dev libyaml-dev libzstd-dev zlib1g-dev"
+libmd-dev libncurses-dev libprotobuf-dev libre2-dev libsnappy-dev libspdlog-dev libssl-dev libtomlplusplus-dev libyaml-dev libzstd-dev zlib1g-dev"
 
 heading() { printf '\n%s\n%s\n\n' "$1" "$(echo "$1" | tr -c '\n' =)"; }
 
@@ -17,6 +17,9 @@ for package in $packages; do
   heading "$package $(dpkg-query --admindir="$sysroot/var/lib/dpkg" -W -f '${Version}' "$package")"
   cat "$file"
 done
+# The compiler's own library may be newer than Debian's, under the same license.
+heading "libstdc++ (GCC)"
+cat "$sysroot/usr/share/doc/libstdc++-12-dev/copyright"
 # static-krb5.sh builds MIT Kerberos from the source package, which may be newer than libkrb5-dev.
 krb5=build/krb5-$([ -z "$sysroot" ] && echo static || echo arm64)
 if [ -d "$krb5" ]; then

@@ -30,6 +30,7 @@ jobs:
     steps:
       - run: apt-get update -qq && apt-get install -y -qq git make ca-certificates
       - uses: actions/checkout@v4
+      - uses: ./.github/actions/tools
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - name: Compare the tag with the version
         run: grep "^project(kz VERSION ${GITHUB_REF_NAME#v} " CMakeLists.txt

@@ -19,6 +19,7 @@ jobs:
     steps:
       - run: apt-get update -qq && apt-get install -y -qq git make ca-certificates
       - uses: actions/checkout@v4
+      - uses: ./.github/actions/tools
       - run: make site
         env:
           SOURCE_URL: ${{ github.server_url }}/${{ github.repository }}/blob/${{ github.sha }}
