@@ -23,7 +23,7 @@ SEED = int(os.environ.get("KZ_HISTORY_SEED", "1"))
 HERE = pathlib.Path(__file__).parent / "history"
 
 assert not namespaces.why_unavailable(), namespaces.why_unavailable()
-assert shutil.which("go"), "install the Debian package golang-go"
+assert shutil.which("go"), "install Go 1.27"
 
 
 @pytest.fixture(scope="module")

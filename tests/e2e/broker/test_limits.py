@@ -230,7 +230,9 @@ def test_listeners_change_while_the_broker_runs(kz, tmp_path, topic):
     def alter(listeners):
         admin = kafka.admin.KafkaAdminClient(bootstrap_servers=dev.bootstrap)
         config = {"listeners": listeners} if listeners else {}
-        admin.alter_configs([kafka.admin.ConfigResource(kafka.admin.ConfigResourceType.BROKER, "0", config)])
+        resource = kafka.admin.ConfigResource(kafka.admin.ConfigResourceType.BROKER, "0", config)
+        change = admin.alter_configs if listeners else admin.reset_configs
+        assert change([resource], incremental=False) == {"broker": {"0": "OK"}}
         admin.close()
 
     def brokers(port):

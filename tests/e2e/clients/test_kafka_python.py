@@ -25,7 +25,7 @@ def test_admin(dev, admin, topic):
     admin.create_partitions({topic: NewPartitions(4)})
     described = admin.describe_topics([topic])[0]
     kzlib.wait_for("4 partitions", lambda: len(admin.describe_topics([topic])[0]["partitions"]) == 4)
-    assert described["topic"] == topic
+    assert described["name"] == topic
     with pytest.raises(kafka.errors.TopicAlreadyExistsError):
         admin.create_topics([NewTopic(topic, 2, 1)])
     with pytest.raises(kafka.errors.InvalidReplicationFactorError):
