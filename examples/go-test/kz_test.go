@@ -54,7 +54,7 @@ func startKz(t testing.TB, options ...string) *kzCluster {
 		process.Wait()
 		if t.Failed() {
 			var lines []string // warnings, errors, verbs and leader changes
-			for _, line := range strings.Split(log.String()+stderr.String(), "\n") {
+			for line := range strings.SplitSeq(log.String()+stderr.String(), "\n") {
 				if !strings.Contains(line, "] INFO ") || strings.HasSuffix(line, "(kz.dev)") {
 					lines = append(lines, line)
 				}

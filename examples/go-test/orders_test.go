@@ -20,7 +20,7 @@ func TestOrdersAreStoredOnceDespiteFailures(t *testing.T) {
 	}
 	defer client.Close()
 
-	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 	placeOrder := func(order string) (offset int64) {
 		record, err := client.ProduceSync(ctx, kgo.StringRecord(order)).First()

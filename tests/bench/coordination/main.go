@@ -15,7 +15,7 @@ import (
 	"log"
 	"math/rand"
 	"os"
-	"sort"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -74,7 +74,7 @@ func keyName(number int) string { return fmt.Sprintf("/key-%d", number) }
 // runLoad calls request from -in-flight goroutines, until it returns false.
 func runLoad(request func(store) bool) map[string]float64 {
 	var stores []store
-	for _, server := range strings.Split(*servers, ",") {
+	for server := range strings.SplitSeq(*servers, ",") {
 		stores = append(stores, connect(server))
 	}
 	var mutex sync.Mutex // guards latencies
@@ -95,7 +95,7 @@ func runLoad(request func(store) bool) map[string]float64 {
 	}
 	running.Wait()
 	rate := float64(len(latencies)) / time.Since(start).Seconds()
-	sort.Slice(latencies, func(i, j int) bool { return latencies[i] < latencies[j] })
+	slices.Sort(latencies)
 	return map[string]float64{"requests": float64(len(latencies)), "requests_s": rate,
 		"p50_ms": 1000 * latencies[len(latencies)/2].Seconds()}
 }

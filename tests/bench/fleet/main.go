@@ -19,7 +19,7 @@ import (
 	"log"
 	"math/rand"
 	"os"
-	"sort"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -72,7 +72,7 @@ func (s *statistics) take() map[string]any {
 	s.latencies = nil
 	s.mutex.Unlock()
 	if n := len(latencies); n > 0 {
-		sort.Slice(latencies, func(i, j int) bool { return latencies[i] < latencies[j] })
+		slices.Sort(latencies)
 		results["p50_ms"] = 1000 * latencies[n/2].Seconds()
 		results["p99_ms"] = 1000 * latencies[n*99/100].Seconds()
 	}

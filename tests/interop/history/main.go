@@ -41,8 +41,8 @@ var model = porcupine.Model{
 		}
 		return out
 	},
-	Init: func() interface{} { return state{0, ""} },
-	Step: func(s, input, output interface{}) (bool, interface{}) {
+	Init: func() any { return state{0, ""} },
+	Step: func(s, input, output any) (bool, any) {
 		st := s.(state)
 		in := input.(record)
 		known := output.(bool)
@@ -66,7 +66,7 @@ var model = porcupine.Model{
 			return in.Version == st.version && in.Value == st.value, st
 		}
 	},
-	DescribeOperation: func(input, output interface{}) string {
+	DescribeOperation: func(input, output any) string {
 		in := input.(record)
 		return fmt.Sprintf("%s %s=%q expect %d version %d known %v", in.Kind, in.Key, in.Value, in.Expect, in.Version, output)
 	},

@@ -119,7 +119,7 @@ func locks(c, other *zk.Conn) {
 		all.Add(1)
 		go func(n int, lock *zk.Lock) {
 			defer all.Done()
-			for i := 0; i < 10; i++ {
+			for range 10 {
 				must(lock.Lock(), "lock")
 				inside++
 				check(inside == 1, "mutual exclusion")
