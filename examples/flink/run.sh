@@ -15,6 +15,7 @@ mkdir -p state/tmp
 # shellcheck disable=SC2086
 exec java -Xmx384m -Djava.io.tmpdir="$PWD/state/tmp" -cp 'classes:libs/*' \
   --add-opens java.base/java.lang=ALL-UNNAMED --add-opens java.base/java.util=ALL-UNNAMED \
+  --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow \
   $main --configDir . \
   -Dhigh-availability.zookeeper.quorum="${ZOOKEEPER:-localhost:2181}" \
   -Dhigh-availability.storageDir="file://$PWD/state/ha" \

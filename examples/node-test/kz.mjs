@@ -33,7 +33,6 @@ export async function startKz(t, ...options) {
     await exited;
     clearTimeout(timer);
 
-    // Before Node.js 20.12, `passed` is undefined, so every test shows the log.
     if (!t.passed) {
       // Keeps warnings, errors, verbs and leader changes.
       const matters = (line) => !line.includes("] INFO ") || line.endsWith("(kz.dev)");

@@ -34,7 +34,7 @@ def example(tmp_path):
     (directory / "libs").symlink_to(libs)
     kzlib.run(
         "javac", *(f"-J{flag}" for flag in kzlib.Jvm.command("256M")[1:]), "-cp", "libs/*", "-d", "classes",
-        "RunningTotals.java", cwd=directory, check=0,
+        "RunningTotals.java", cwd=directory, env=kzlib.default_jdk_env(), check=0,
     )  # fmt: skip
     return directory
 
@@ -113,6 +113,7 @@ def test_totals_are_written_exactly_once(example, ensemble, zk, cluster, spawn):
     for topic in "payments", "totals":
         cluster.create_topic(topic, PARTITIONS)
     env = {
+        **kzlib.default_jdk_env(),
         "ZOOKEEPER": ensemble.addresses,
         "BOOTSTRAP_SERVERS": cluster.bootstrap,
         "JDK_JAVA_OPTIONS": " ".join([*kzlib.Jvm.command("384M")[1:], "-Dorg.slf4j.simpleLogger.showDateTime=true"]),

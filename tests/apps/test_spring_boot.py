@@ -20,6 +20,7 @@ from kzlib.kafka.load import Load
 from kzlib.kafka.transactions import CommittedReader
 
 PARTITIONS = 3
+MAVEN_OPTS = " ".join(kzlib.Jvm.command("384M")[1:])
 CONSUMER_PROPERTIES = {
     "classic": ["group.protocol=classic", "session.timeout.ms=10000"],
     "consumer": ["group.protocol=consumer"],
@@ -46,7 +47,7 @@ def jar(tmp_path_factory):
     )
     kzlib.run(
         "mvn", "-q", "-B", "package", "-DskipTests", cwd=project,
-        env={"MAVEN_OPTS": " ".join(kzlib.Jvm.command("384M")[1:])}, timeout=3 * APPLICATION_LIMIT, check=0,
+        env={"MAVEN_OPTS": MAVEN_OPTS, **kzlib.default_jdk_env()}, timeout=3 * APPLICATION_LIMIT, check=0,
     )  # fmt: skip
     return project / "target/orders.jar"
 
@@ -57,7 +58,7 @@ def test_the_spring_boot_test_passes_with_the_junit_helper(kz, tmp_path):
 
     project = shutil.copytree(EXAMPLES / "spring-boot", tmp_path / "project", ignore=shutil.ignore_patterns("target"))
     (project / "src/test/java/example/SharedClusterTest.java").write_text(SHARED_CLUSTER_TEST)
-    env = {"KZ": str(kz), "TMPDIR": str(tmp_path), "MAVEN_OPTS": " ".join(kzlib.Jvm.command("384M")[1:])}
+    env = {"KZ": str(kz), "TMPDIR": str(tmp_path), "MAVEN_OPTS": MAVEN_OPTS, **kzlib.default_jdk_env()}
     result = kzlib.run("mvn", "-B", "test", cwd=project, env=env, timeout=3 * APPLICATION_LIMIT, check=0)
     assert "Tests run: 3, Failures: 0, Errors: 0, Skipped: 0" in result.stdout
     kzlib.wait_for("the clusters to end with the JVM", lambda: not list(tmp_path.glob("kz-dev-*")))
@@ -74,7 +75,7 @@ def test_each_order_is_processed_exactly_once(jar, cluster, spawn, protocol):
         f"--spring.kafka.bootstrap-servers={cluster.bootstrap}",
         *(f"--spring.kafka.consumer.properties.{setting}" for setting in CONSUMER_PROPERTIES[protocol]),
     ]
-    service = spawn("service-1", command)
+    service = spawn("service-1", command, env=kzlib.default_jdk_env())
 
     def wait_for_new_orders():
         count = writer.count() + 10
@@ -92,7 +93,7 @@ def test_each_order_is_processed_exactly_once(jar, cluster, spawn, protocol):
             wait_for_new_orders()
             kill_each_broker(cluster, wait_for_new_orders)
             kill_during_transaction(service, cluster, "invoices")
-            service = spawn("service-2", command)
+            service = spawn("service-2", command, env=kzlib.default_jdk_env())
             wait_for_new_orders()
         finally:
             writer.stop()

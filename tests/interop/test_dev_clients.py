@@ -36,7 +36,7 @@ def test_java(start_dev, java_command, scenario):
 @pytest.mark.parametrize("scenario", dev_faults.SCENARIOS)
 def test_franz_go(start_dev, go_producer, scenario):
     if scenario is dev_faults.a_transaction_survives_a_paused_coordinator:
-        # After a read timeout, franz-go 1.16 retries on the same coordinator until that broker responds.
+        # After a read timeout, franz-go 1.22 retries on the same coordinator until that broker responds.
         scenario(start_dev, [go_producer], leaves_silent_coordinator=False)
     else:
         scenario(start_dev, [go_producer])
@@ -70,6 +70,7 @@ def test_example(kz, tmp_path, example, command):
 
     def run(binary, status):
         env = {"KZ": str(binary), "TMPDIR": str(temporary), "MAVEN_OPTS": " ".join(kzlib.Jvm.command("384M")[1:])}
+        env |= kzlib.default_jdk_env()
         result = kzlib.run("sh", "-c", command, cwd=project, env=env, timeout=BUILD_LIMIT, check=status)
         assert list(temporary.glob("kz-dev-*")) == []
         return result.stdout + result.stderr
