@@ -28,7 +28,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (invocation.command == nullptr) return 0;
   for (const std::string& word : invocation.args) {
     parse_time_argument(word, 1'700'000'000'000);
-    check_format_string(word);
+    (void)check_format_string(word);
     plain_config_value("retention.bytes", word);
   }
   argument_advice(invocation);
