@@ -293,7 +293,6 @@ func startClients(stats *statistics) {
 
 func main() {
 	flag.Parse()
-	rand.Seed(time.Now().UnixNano()) // Go 1.19 would use the same seed in every process
 	var stats statistics
 	go startClients(&stats)
 	input := bufio.NewScanner(os.Stdin)
