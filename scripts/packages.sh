@@ -141,8 +141,8 @@ if [ -n "$missing$absent" ] && { [ -n "$boost" ] || ! echo "$offered" | grep ^li
   resolve
 fi
 [ -n "$boost" ] || [ "$task" = lint ] || [ "$task" = site ] || use_conda "apt offers no Boost $boost_min or later"
-if ! { at_least 16 g++ -dumpversion && at_least 4.4 cmake --version && at_least 26 node --version; }; then
-  create_environment "The build needs GCC 16, CMake 4.4 and Node.js 26"
+if ! { { [ -n "$clang" ] || at_least 16 g++ -dumpversion; } && at_least 4.4 cmake --version && at_least 26 node --version; }; then
+  create_environment "The build needs GCC 16 or Clang 22, CMake 4.4 and Node.js 26"
 fi
 
 if [ -n "$missing" ]; then

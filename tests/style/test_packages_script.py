@@ -186,7 +186,7 @@ def test_one_line_says_that_conda_is_missing(system, old_apt):
 
 @pytest.mark.parametrize("program, version", [("g++", "12"), ("cmake", "cmake version 3.25.1"), ("node", "")])
 def test_conda_replaces_an_old_tool_and_apt_installs_the_rest(system, program, version):
-    system.add_apt(["1.83"], [22])
+    system.add_apt(["1.83"], [])
     system.add_program("micromamba", CONDA)
     assert "env create" not in system.run("packages.sh", "test")[1]
     system.add_program(program, f"echo {version}")
