@@ -416,11 +416,8 @@ def test_ctrl_c_in_the_consumer_commits_and_counts(dev, topic):
     console = ConsoleTool(
         dev, "console-consumer", "--topic", topic, "--group", topic, "--consumer-property", "session.timeout.ms=1800000"
     )
-    members = lambda: (
-        confluent_kafka.admin.AdminClient({"bootstrap.servers": dev.bootstrap})
-        .list_groups(topic, kzlib.LIMIT)[0]
-        .members
-    )
+    admin = confluent_kafka.admin.AdminClient({"bootstrap.servers": dev.bootstrap})
+    members = lambda: admin.describe_consumer_groups([topic], request_timeout=kzlib.LIMIT)[topic].result().members
     kzlib.wait_for("the member", members)
     status, stderr = console.end(signal.SIGTERM)
     assert status == 143 and "Processed a total of 0 messages" in stderr, (status, stderr)

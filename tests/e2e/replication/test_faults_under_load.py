@@ -14,6 +14,7 @@ import pytest
 import kzlib
 from kzlib.kafka.cluster import SHORT_SESSION, Cluster
 from kzlib.kafka.load import Load
+from kzlib.kafka.transactions import FIND_COORDINATOR_AGAIN
 
 TOPIC, COPY, PARTITIONS = "numbers", "copy", 3
 SMALL_BATCHES = {"batch.size": 4000}  # they must fit the small segments
@@ -55,6 +56,7 @@ class RestartingCopier:
                 "reconnect.backoff.max.ms": 300,
                 "log_level": 0,
                 **SMALL_BATCHES,
+                **FIND_COORDINATOR_AGAIN,
             }
         )
         producer.init_transactions(kzlib.LIMIT)

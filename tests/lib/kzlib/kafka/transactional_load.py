@@ -13,6 +13,7 @@ from confluent_kafka import KafkaError, TopicPartition
 
 import kzlib
 from kzlib.kafka.load import MISSING_METADATA_ERRORS
+from kzlib.kafka.transactions import FIND_COORDINATOR_AGAIN
 
 PARTITIONS = 3
 # The producer is correct and never fenced, so transaction verification (KIP-890) must not reject its writes.
@@ -50,6 +51,7 @@ class Transactions:
                 "topic.metadata.refresh.interval.ms": 1000,
                 "log_level": 0,
                 "error_cb": lambda error: None,
+                **FIND_COORDINATOR_AGAIN,
             }
         )
         self.thread = threading.Thread(target=self.run, daemon=True)

@@ -10,6 +10,10 @@ from confluent_kafka import TopicPartition
 import kzlib
 
 FAULT_CONFIG = {"transaction.timeout.ms": 10000}  # also limits the wait for a paused broker
+# For producers that send offsets. librdkafka 2.16 drops a broker that is down. If that was the group coordinator,
+# send_offsets_to_transaction() ignores its timeout and waits until some connection changes its state, as an idle one
+# now does. Source: https://github.com/confluentinc/librdkafka/issues/5511
+FIND_COORDINATOR_AGAIN = {"connections.max.idle.ms": 5000}
 
 
 def producer(bootstrap, transactional_id, **config):
@@ -172,7 +176,7 @@ class Copier(ClientThread):
 
     def work(self):
         with contextlib.closing(consumer(self.bootstrap, self.source)) as c:
-            p = producer(self.bootstrap, self.source, **self.CONFIG)
+            p = producer(self.bootstrap, self.source, **FIND_COORDINATOR_AGAIN, **self.CONFIG)
             self.begin(c)
             while not self.stop.is_set():
                 if messages := [m for m in c.consume(self.BATCH_SIZE, 0.2) if not m.error()]:
