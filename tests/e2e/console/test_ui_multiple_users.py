@@ -127,7 +127,7 @@ def test_nobody_pushes_out_the_history_of_others_and_downloads_are_audited(team,
     name = topic.ljust(249, "t")
     ann.post("topics", {"topic": name})
     for _ in range(80):
-        bob.error(f"topics/{name}/records", {"records": [{"partition": 9, "value": ""}] * 100})
+        bob.post(f"topics/{name}/records", {"records": [{"partition": 0, "value": ""}] * 100})
     with ann.open("GET", f"topics/{name}/download") as response:
         response.read()
     assert team.audit_log.stat().st_size < 1.2 * 2**20 < team.audit_log.with_name("audit.log-user-bob").stat().st_size

@@ -2,6 +2,7 @@
 tests/interop/test_jvm_security.py compares the details with Apache."""
 
 import contextlib
+import json
 import socket
 import urllib.request
 
@@ -274,7 +275,8 @@ def test_an_expired_certificate_in_the_trust_store_is_named_as_a_difference(kz, 
 
     def findings(file, text):
         file.write_text(text)
-        return " ".join(run(kz, "doctor", "--offline", "-o", "json", file).stdout.split())
+        found = json.loads(run(kz, "doctor", "--offline", "-o", "json", file).stdout)
+        return " ".join(f"{each['finding']} {each['remedy']}" for each in found)
 
     def broker(key):
         return (

@@ -214,7 +214,7 @@ def test_small_commands(kz, own_dev):
 def test_a_remedy_names_the_cluster_that_the_user_selected(dev, shell, topic):
     for target in ("--context production", f"-b {dev.bootstrap}"):
         assert f"`kz topics create {topic} {target}`" in shell(f"produce {topic} {target}", 1).stderr
-    assert f"`kz topics create {topic}`" in shell(f"produce {topic}", 1).stderr
+    assert f"`kz topics create {topic} --context production`" in shell(f"produce {topic}", 1).stderr
 
 
 @pytest.mark.parametrize(
@@ -226,7 +226,7 @@ def test_a_remedy_names_the_cluster_that_the_user_selected(dev, shell, topic):
         ("topics create T", "--if-not-exists"),
         ("topics create x -c retention.ms=7days", "retention.ms=7d"),
         ("topics alter T -p 1", "copy it to a new topic"),
-        ("topics alter T -r 2", "--replication-factor 2`"),
+        ("topics alter T -r 2", "--replication-factor 2 --context production`"),
         ("topics list --json", "--output json"),
         ("configs set T log.retention.hours=1", "retention.ms=7d"),
         ("produce T hello", "pipe text"),
