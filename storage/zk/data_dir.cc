@@ -19,12 +19,12 @@ constexpr const char* kInitializeFile = "/initialize";
 constexpr size_t kRewriteBytes = 256 * 1024;
 
 template <class... A>
-std::unexpected<DataDirFailure> data_failure(const Error& error, fmt::format_string<A...> f, A&&... a) {
-  return std::unexpected(DataDirFailure{error, fmt::format(f, std::forward<A>(a)...), false});
+std::unexpected<DataDirFailure> data_failure(fmt::format_string<A...> f, A&&... a) {
+  return std::unexpected(DataDirFailure{fmt::format(f, std::forward<A>(a)...), false});
 }
 
-std::unexpected<DataDirFailure> directory_failure(const Error& error, std::string message) {
-  return std::unexpected(DataDirFailure{error, std::move(message), true});
+std::unexpected<DataDirFailure> directory_failure(std::string message) {
+  return std::unexpected(DataDirFailure{std::move(message), true});
 }
 
 // Returns true if `next`, which is higher, can be the transaction after `last`.
@@ -105,7 +105,7 @@ DataDirResult<std::unique_ptr<DataDir>> DataDir::open(FileSystem& fs, DataDirOpt
   KZ_RETURN_IF_ERROR(dir->make_directory(dir->snapshot_dir_, "snap"));
   KZ_RETURN_IF_ERROR(dir->lock_directories());
   if (const auto valid = check_swapped_directories(fs, dir->log_dir_, dir->snapshot_dir_); !valid)
-    return data_failure({Errc::kInvalidArgument, "dataLogDir", 0}, "{}", valid.error().text());
+    return data_failure("{}", valid.error().text());
   dir->log_ = std::make_unique<TxnLog>(fs, dir->log_dir_, dir->options_.log, dir->snapshot_dir_);
   return dir;
 }
@@ -117,10 +117,9 @@ DataDirResult<void> DataDir::lock_directories() {
     if (lock) return std::move(*lock);
     if (lock.error().code == Errc::kLocked)
       return directory_failure(
-          lock.error(),
           fmt::format("Data directory {} is in use by another server; stop it, or use another {}", directory, key));
     return directory_failure(
-        lock.error(), fmt::format("Cannot write to {} directory {}: {}", what, contents, error_text(lock.error())));
+        fmt::format("Cannot write to {} directory {}: {}", what, contents, error_text(lock.error())));
   };
   KZ_TRY(lock_, take(options_.data_dir, "dataDir", "snap", snapshot_dir_));
   if (log_dir_ == snapshot_dir_) return {};
@@ -133,7 +132,6 @@ DataDirResult<void> DataDir::make_directory(const std::string& path, const char*
   if (fs_.exists(path)) return {};
   if (!options_.create_directories) {
     return directory_failure(
-        {Errc::kNotFound, "data directory", 0},
         fmt::format("Missing {} directory {}, automatic data directory creation is disabled "
                     "(zookeeper.datadir.autocreate is false). Please create this directory manually.",
                     what, path));
@@ -142,8 +140,7 @@ DataDirResult<void> DataDir::make_directory(const std::string& path, const char*
   Status made = fs_.create_directories_durably(parent_directory(path));
   if (made) made = fs_.create_directories_durably(path);
   if (!made)
-    return directory_failure(made.error(),
-                             fmt::format("Unable to create {} directory {}: {}", what, path, error_text(made.error())));
+    return directory_failure(fmt::format("Unable to create {} directory {}: {}", what, path, error_text(made.error())));
   return {};
 }
 
@@ -161,7 +158,6 @@ DataDirResult<DataDir::Recovery> DataDir::recover(kz::zk::Database& database) {
 
   if (!found && recovery.txns > 0 && !options_.trust_empty_snapshot) {
     return data_failure(
-        {Errc::kCorrupt, "no snapshot", 0},
         "No snapshot found in {}, but there are log entries in {}. Something is broken! Restore the snapshot; "
         "only after an upgrade from 3.4 start once with snapshot.trust.empty=true",
         snapshot_dir_, log_dir_);
@@ -171,8 +167,7 @@ DataDirResult<DataDir::Recovery> DataDir::recover(kz::zk::Database& database) {
   if (found && options_.log.force_sync) {
     Status done = fs_.sync_directory(snapshot_dir_);  // a killed process may have just renamed the snapshot
     if (done && recovery.txns == 0) done = make_truncation_durable(fs_, log_dir_);
-    if (!done)
-      return data_failure(done.error(), "Cannot sync {} and {}: {}", snapshot_dir_, log_dir_, error_text(done.error()));
+    if (!done) return data_failure("Cannot sync {} and {}: {}", snapshot_dir_, log_dir_, error_text(done.error()));
   }
   KZ_RETURN_IF_ERROR(check_log_markers(recovery, initialize));
   if (found || recovery.loss) return recovery;
@@ -185,8 +180,7 @@ DataDirResult<DataDir::Recovery> DataDir::recover(kz::zk::Database& database) {
 
   const auto written = write_snapshot(fs_, snapshot_dir_, database.tree, database.sessions, options_.compression);
   if (!written)
-    return data_failure(written.error(), "Cannot write the first snapshot to {}: {}", snapshot_dir_,
-                        error_text(written.error()));
+    return data_failure("Cannot write the first snapshot to {}: {}", snapshot_dir_, error_text(written.error()));
   logger_.info("Snapshotting: 0x{} to {}", hex(recovery.last_zxid), *written);
   return recovery;
 }
@@ -201,9 +195,7 @@ Failure DataDir::loss_of(std::string what) const {
 // Call after replay(), which has removed the logs without a header, and has made the last one durable.
 DataDirResult<void> DataDir::check_log_markers(Recovery& recovery, bool accept_loss) {
   const auto missing = find_missing_log(fs_, snapshot_dir_, log_dir_, std::max<Zxid>(recovery.snapshot_zxid, 0));
-  if (!missing)
-    return data_failure(missing.error(), "Cannot list {} and {}: {}", snapshot_dir_, log_dir_,
-                        error_text(missing.error()));
+  if (!missing) return data_failure("Cannot list {} and {}: {}", snapshot_dir_, log_dir_, error_text(missing.error()));
   if (*missing) recovery.loss = loss_of(fmt::format("Transaction log {}/{} is missing", log_dir_, log_name(**missing)));
   if (recovery.loss && !accept_loss) return {};
   if (recovery.loss) logger_.warn("{}; accepting the loss, because of the initialize file", recovery.loss->message);
@@ -242,9 +234,7 @@ DataDirResult<bool> DataDir::read_newest_snapshot(kz::zk::Database& database, Re
   }
 
   const auto files = list_by_zxid(fs_, snapshot_dir_, kSnapshotPrefix);
-  if (!files)
-    return directory_failure(files.error(),
-                             fmt::format("Cannot list {}: {}", snapshot_dir_, error_text(files.error())));
+  if (!files) return directory_failure(fmt::format("Cannot list {}: {}", snapshot_dir_, error_text(files.error())));
 
   int tried = 0;
   unreadable_.clear();
@@ -255,8 +245,8 @@ DataDirResult<bool> DataDir::read_newest_snapshot(kz::zk::Database& database, Re
     const std::string path = snapshot_dir_ + "/" + it->name;
     const auto skip_snapshot = [&](const Error& error) {
       if (is_corruption(error)) return;
-      all_read = data_failure(error, "Snapshot {} cannot be read: {}. Make it readable, or restore it from a backup",
-                              path, error_text(error));
+      all_read = data_failure("Snapshot {} cannot be read: {}. Make it readable, or restore it from a backup", path,
+                              error_text(error));
     };
 
     const auto complete = looks_complete(fs_, path);
@@ -286,7 +276,6 @@ DataDirResult<bool> DataDir::read_newest_snapshot(kz::zk::Database& database, Re
   KZ_RETURN_IF_ERROR(all_read);
   if (tried == 0) return false;
   return data_failure(
-      {Errc::kCorrupt, "snapshots", 0},
       "Not able to find valid snapshots in {}: all {} tried are corrupt. Restore one from a backup or from "
       "another server",
       snapshot_dir_, tried);
@@ -297,18 +286,15 @@ DataDirResult<void> DataDir::replay(kz::zk::Database& database, Recovery& recove
   std::string last_path;
   int64_t last_end = 0;  // position in last_path
   auto reader = TxnLogReader::open(fs_, log_dir_, last + 1);
-  if (!reader)
-    return data_failure(reader.error(), "Cannot read the transaction logs in {}: {}", log_dir_,
-                        error_text(reader.error()));
+  if (!reader) return data_failure("Cannot read the transaction logs in {}: {}", log_dir_, error_text(reader.error()));
 
   while (true) {
     auto next = reader->next();
     if (!next) {
       if (next.error().code != Errc::kChecksum)
-        return data_failure(next.error(), "Transaction log {}: {} ({})", reader->path(), next.error().what,
-                            error_text(next.error()));
-      return data_failure(next.error(), "Transaction log {} is corrupt at byte {}: {} after zxid 0x{}. {}",
-                          reader->path(), next.error().detail, next.error().what, hex(last),
+        return data_failure("Transaction log {}: {} ({})", reader->path(), next.error().what, error_text(next.error()));
+      return data_failure("Transaction log {} is corrupt at byte {}: {} after zxid 0x{}. {}", reader->path(),
+                          next.error().detail, next.error().what, hex(last),
                           remedy(*reader, reader->path() == last_path ? last : 0));
     }
     if (!*next) break;
@@ -326,9 +312,8 @@ DataDirResult<void> DataDir::replay(kz::zk::Database& database, Recovery& recove
     last_end = txn.position + kEntryOverhead + std::ssize(txn.payload.bytes());
     unreadable_.erase(txn.zxid);
     if (const Status applied = database.replay(txn.payload); !applied)
-      return data_failure(applied.error(), "Transaction log {}: cannot apply the transaction 0x{} at byte {}: {} ({})",
-                          reader->path(), hex(txn.zxid), txn.position, applied.error().what,
-                          error_text(applied.error()));
+      return data_failure("Transaction log {}: cannot apply the transaction 0x{} at byte {}: {} ({})", reader->path(),
+                          hex(txn.zxid), txn.position, applied.error().what, error_text(applied.error()));
     ++recovery.txns;
   }
 
@@ -337,7 +322,6 @@ DataDirResult<void> DataDir::replay(kz::zk::Database& database, Recovery& recove
   unreadable_.erase(0);
   if (!unreadable_.empty()) {
     return data_failure(
-        {Errc::kCorrupt, "snapshots", 0},
         "Snapshot {}/snapshot.{} cannot be read, and the log does not contain its transactions. Restore it from a "
         "backup, or, in an ensemble, move {} away so that the leader sends a new snapshot",
         snapshot_dir_, hex(*unreadable_.rbegin()),
@@ -351,7 +335,7 @@ DataDirResult<void> DataDir::replay(kz::zk::Database& database, Recovery& recove
   if (!last_path.empty() && options_.log.force_sync) {
     // The server is about to rely on these transactions, so they must be durable.
     if (const Status done = make_durable(fs_, last_path, last_end); !done)
-      return data_failure(done.error(), "Cannot sync {}: {}", last_path, error_text(done.error()));
+      return data_failure("Cannot sync {}: {}", last_path, error_text(done.error()));
   }
 
   const TxnLogReader::Tail& tail = reader->tail();
@@ -375,14 +359,14 @@ DataDirResult<void> DataDir::replay(kz::zk::Database& database, Recovery& recove
 DataDirResult<void> DataDir::remove_file(const std::string& file) {
   Status done = fs_.remove(file);
   if (done) done = fs_.sync_directory(parent_directory(file));
-  if (!done) return data_failure(done.error(), "Cannot remove {}: {}", file, error_text(done.error()));
+  if (!done) return data_failure("Cannot remove {}: {}", file, error_text(done.error()));
   return {};
 }
 
 // Apache opens a log whose last entry is incomplete, but not one whose last entry is complete and invalid.
 DataDirResult<void> DataDir::repair_tail(const std::string& file, int64_t position, Keep keep) {
   const auto kept = truncate_log_file(fs_, file, position, keep);
-  if (!kept) return data_failure(kept.error(), "Cannot truncate {}: {}", file, error_text(kept.error()));
+  if (!kept) return data_failure("Cannot truncate {}: {}", file, error_text(kept.error()));
   if (*kept) logger_.warn("The bytes truncated from {} are saved in {}", file, **kept);
   return {};
 }

@@ -35,7 +35,6 @@ struct DataDirOptions {
 // `message` is one line for the operator: the file, the problem and the remedy.
 // Not a Failure, because the exit status depends on `directory`.
 struct DataDirFailure {
-  Error error;
   std::string message;
   bool directory = false;  // the directories are inaccessible: exit with status 3 instead of 1
 };

@@ -27,7 +27,6 @@ TEST_CASE("data dir: a second server cannot lock the directory") {
   REQUIRE(first.has_value());
   auto second = open(disk);
   REQUIRE_FALSE(second.has_value());
-  CHECK(second.error().error.code == Errc::kLocked);
   CHECK(second.error().message == "Data directory /data is in use by another server; stop it, or use another dataDir");
   CHECK(second.error().directory);
   first->reset();
@@ -118,7 +117,6 @@ TEST_CASE("data dir: a checksum error reports the file, position and remedy") {
   disk.flip_bit(kV2 + "/log.1", 16 + 12 + 5, 0);
   auto failed = open(disk);
   REQUIRE_FALSE(failed.has_value());
-  CHECK(failed.error().error.code == Errc::kChecksum);
   CHECK(failed.error().message.find("/data/version-2/log.1 is corrupt at byte 16") != std::string::npos);
   CHECK(failed.error().message.ends_with("move the file and later ones away"));
   disk.flip_bit(kV2 + "/log.1", 16 + 12 + 5, 0);
