@@ -130,10 +130,6 @@ ParseOutcome parse_cli11(const Command& command, const std::vector<std::string>&
     app.parse(std::vector<std::string>(head.rbegin(), head.rend()));
     out.parsed.words_ = app.remaining(true);
     error = check_remaining(command, out.parsed.words());
-    for (const std::string& word : out.parsed.words()) {
-      if (!word.empty() && (out.verb.empty() || word.starts_with('-')) && is_listed(word, command.removed))
-        error = UsageError{word + " has been removed", "", command.removed_hint};
-    }
     for (size_t i = head.size() + 1; i < args.size(); ++i) out.parsed.words_.push_back(args[i]);
     for (const Option& o : command.options) {
       const CLI::Option* given = app.get_option(o.spelled());

@@ -169,9 +169,6 @@ struct Command {
   // The flags or subcommands that --watch may repeat, "list|describe". "" if the command checks that itself.
   const char* watchable = "";
   bool is_client = true;  // false if an option such as --bootstrap-server names no server to connect to now
-  // Grammar::kPlain: the verbs and options of earlier releases, "a|--b", and what to do instead.
-  const char* removed = "";
-  const char* removed_hint = "";
 };
 
 inline bool Invocation::by_own_name() const { return called_as == command->name; }

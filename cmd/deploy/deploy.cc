@@ -245,8 +245,6 @@ const Command kDeployCommand{
         "kz deploy logs --host host2 --role broker --follow\n"
         "kz deploy init --local 3\n",
     .verbs = deploy::kDeployVerbs,
-    .is_client = false,
-    .removed = "adopt|migrate|--apache",
-    .removed_hint = deploy::kAdoptionRemedy};
+    .is_client = false};
 
 }  // namespace kz::cmd

@@ -98,7 +98,6 @@ class SpecReader {
   SpecReader(const toml::table& root, const SpecOrigin& origin) : root_(root), origin_(origin) {}
 
   Fallible<ClusterSpec> read_spec() {
-    KZ_RETURN_IF_ERROR(check_not_adopted());
     read_top_level();
     read_ssh();
     read_defaults();
@@ -112,18 +111,6 @@ class SpecReader {
 
  private:
   using Rule = Fallible<void> (*)(std::string_view);
-
-  Fallible<void> check_not_adopted() const {
-    const toml::table* hosts = root_["hosts"].as_table();
-    if (hosts == nullptr) return {};
-    for (const auto& [name, host] : *hosts) {
-      if (!host.at_path("apache-broker") && !host.at_path("apache-zookeeper")) continue;
-      return failure(fmt::format("{}:{}: the host was adopted from Apache, and `kz deploy adopt` has been removed",
-                                 origin_.file, std::max<uint32_t>(host.source().begin.line, 1)),
-                     kAdoptionRemedy);
-    }
-    return {};
-  }
 
   void reject(const toml::node& node, const std::string& message) {
     std::string line = escape_controls(message);

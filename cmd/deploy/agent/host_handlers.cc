@@ -53,7 +53,10 @@ Fallible<void> check_own_record(const AgentSession& session) {
     // The file may have lost its Apache tables. The releases of such a host have settings that it does not show.
     const std::string apache = role_dir(session.host, role) + "/releases/apache";
     if (path_exists(apache))
-      return failure(apache + " shows that the host was adopted", kAdoptionRemedy, Errc::kForeign);
+      return failure(apache + " shows that the host was adopted",
+                     "docs/migration.md shows how to move from Apache by hand. Keep kz 0.4.0 for a cluster that it has "
+                     "adopted; see \"Clusters that 0.4.0 has adopted\" there",
+                     Errc::kForeign);
 
     if (!session.host.has(role)) continue;
     for (const std::string& dir : data_dirs(session.host, role))

@@ -23,7 +23,8 @@ constexpr const char* kSelectionFile = "selection.json";
 constexpr const char* kStartedFile = "started.json";
 constexpr const char* kReleaseFile = "release.json";
 
-// The content of release.json. 0.4.0 requires its two unused members, and must be able to take over after a rollback.
+// The content of release.json. The files of 0.5.0 have its two unused members, and 0.5.0 requires them after a
+// rollback.
 struct StoredRelease : Release {
   std::nullptr_t apache{};
   Settings environment{};

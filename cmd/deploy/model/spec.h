@@ -86,11 +86,6 @@ BOOST_DESCRIBE_STRUCT(ClusterSpec, (),
                       (name, cluster_id, binaries, secure, certificate_days, zookeeper_chroot, hosts, deploy_id,
                        ca_fingerprints))
 
-// The remedy for a verb, a file or a host of `kz deploy adopt` and `migrate`, which 0.4.0 had.
-inline constexpr const char* kAdoptionRemedy =
-    "docs/migration.md shows how to move from Apache by hand. Keep kz 0.4.0 for a cluster that it has adopted; "
-    "see \"Clusters that 0.4.0 has adopted\" there";
-
 // Identifies one server of the cluster.
 struct ServerName {
   std::string host{};

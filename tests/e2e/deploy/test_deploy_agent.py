@@ -456,7 +456,7 @@ def test_a_host_that_was_adopted_is_rejected(bare):
 
 
 def test_a_release_is_stored_as_the_last_version_of_kz_reads_it(host):
-    """After a rollback, 0.4.0 operates the cluster again."""
+    """After a rollback, 0.5.0 operates the cluster again."""
     stored = json.loads((host.broker / "current/release.json").read_text())
     assert stored == {**host.facts()["current"], "apache": None, "environment": {}}
 

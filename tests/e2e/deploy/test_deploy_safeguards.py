@@ -59,12 +59,19 @@ def output(result):
 
 
 @pytest.mark.parametrize(
-    "command", ["adopt -b kafka1:9092", "migrate --check", "migrate --yes", "rollback --apache", "status", "destroy -y"]
+    ("command", "error"),
+    [
+        ("adopt", "unknown verb 'adopt'"),
+        ("migrate --yes", "unknown verb 'migrate'"),
+        ("rollback --apache", "unknown option --apache"),
+        ("status", "unknown key 'apache-broker'"),
+        ("destroy -y", "unknown key 'apache-broker'"),
+    ],
 )
-def test_what_remains_of_a_migration_points_to_the_guide(kz, tmp_path, command):
+def test_what_remains_of_a_migration_is_rejected(kz, tmp_path, command, error):
     (tmp_path / "cluster.toml").write_text('name = "a"\n[hosts.a]\nbroker-id = 1\napache-broker.config = "/a"\n')
     result = kzlib.run(kz, "deploy", *command.split(), cwd=tmp_path)
-    assert result.returncode != 0 and "has been removed" in result.stderr and "docs/migration.md" in result.stderr
+    assert result.returncode != 0 and error in result.stderr
 
 
 @pytest.mark.parametrize("other_id", ['deploy-id = "other"', ""])

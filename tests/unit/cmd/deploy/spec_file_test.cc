@@ -104,7 +104,7 @@ TEST_CASE("each mistake in cluster.toml is one error with its line") {
       {"", "address = '0.0.0.0'", ":12: address must be an address that other hosts can connect to"},
       {"", "service = 'sysv'", ":12: service must be \"auto\", \"systemd\" or \"none\""},
       {"", "local = true\nlog-dirs = '.'", ":13: log-dirs must be a directory that only this cluster uses"},
-      {"", "apache-broker.config = '/a'", ":9: the host was adopted from Apache"},
+      {"", "apache-broker.config = '/a'", ":12: unknown key 'apache-broker'"},
       {"", "[hosts.d]", ":12: [hosts.d] needs a broker-id, a zookeeper-id or both"},
       {"", "[hosts.d]\nzookeeper-id = 4\nrack = 'x'", ":14: rack has no effect, because [hosts.d] has no broker-id"},
       {"", "[hosts.d.example]\nbroker-id = 4", "a host name with dots needs quotes"},
