@@ -36,6 +36,8 @@ std::string option_description(const Option& option);
 std::string command_help(const Command& command, std::string_view verb_name = {});
 // --help. Under an Apache script name, it has option_columns() and no verbs.
 std::string command_help(const Invocation& invocation);
+// For the commands that parse their own arguments.
+inline bool is_help_option(std::string_view word) { return word == "--help" || word == "-h"; }
 // `kz help`.
 std::string overview();
 

@@ -22,6 +22,7 @@
 #include "cmd/process/daemon.h"
 #include "cmd/server_setup/zk_script_env.h"
 #include "cmd/tool/command_context.h"
+#include "cmd/tool/run_command.h"
 #include "cmd/zk_client/four_letter_client.h"
 #include "cmd/zookeeper/zk_run.h"
 #include "core/ports/net.h"
@@ -409,12 +410,7 @@ int version() {
 }
 
 int run_zk_server(const Invocation& invocation, const Parsed&) {
-  for (const auto& arg : invocation.args) {
-    if (arg == "--help" || arg == "-h") {
-      out("{}", command_help(invocation));
-      return 0;
-    }
-  }
+  if (std::ranges::any_of(invocation.args, is_help_option)) return print_text(command_help(invocation));
   Script script;
   script.called = invocation.script_name();
   script.strict = strict_exit(invocation);

@@ -12,6 +12,7 @@
 #include "cmd/environment/system_properties.h"
 #include "cmd/process/daemon.h"
 #include "cmd/process/logging.h"
+#include "cmd/tool/run_command.h"
 #include "cmd/zookeeper/zk_run.h"
 #include "cmd/zookeeper/zk_server.h"
 #include "storage/fs.h"
@@ -37,10 +38,7 @@ int start_script(const Invocation& invocation, const Parsed&) {
     std::printf("USAGE: %s [-daemon] zookeeper.properties\n", invocation.script_name().c_str());
     return 1;
   }
-  if (args[0] == "--help" || args[0] == "-h") {
-    std::fputs(command_help(invocation).c_str(), stdout);
-    return 0;
-  }
+  if (is_help_option(args[0])) return print_text(command_help(invocation));
   const bool background = args[0] == "-daemon" || args[0] == "--daemon";
   if (background) args.erase(args.begin());
   if (args.size() != 1) {
@@ -82,10 +80,7 @@ int start_script(const Invocation& invocation, const Parsed&) {
 }
 
 int stop_script(const Invocation& invocation, const Parsed&) {
-  if (!invocation.args.empty() && (invocation.args[0] == "--help" || invocation.args[0] == "-h")) {
-    std::fputs(command_help(invocation).c_str(), stdout);
-    return 0;
-  }
+  if (!invocation.args.empty() && is_help_option(invocation.args[0])) return print_text(command_help(invocation));
   const auto servers = find_servers("QuorumPeerMain", {"zookeeper-server-start", "zkServer", "zk-server"});
   return signal_servers("zookeeper", servers, process_variable("SIGNAL"));
 }

@@ -7,6 +7,7 @@
 
 #include "cmd/cli/help.h"
 #include "cmd/server_setup/zk_script_env.h"
+#include "cmd/tool/run_command.h"
 #include "cmd/zookeeper/offline/zk_tools.h"
 #include "core/base/error_text.h"
 #include "core/text/number.h"
@@ -41,10 +42,7 @@ int cleanup_usage() {
 }
 
 int run_cleanup(const Invocation& invocation, const Parsed&) {
-  if (!invocation.args.empty() && (invocation.args[0] == "--help" || invocation.args[0] == "-h")) {
-    std::fputs(command_help(invocation).c_str(), stdout);
-    return 0;
-  }
+  if (!invocation.args.empty() && is_help_option(invocation.args[0])) return print_text(command_help(invocation));
   auto& fs = storage::posix_fs();
   // The script prepends the directories from zoo.cfg to its arguments. Unlike in zkServer.sh, the second argument is
   // not a configuration file.

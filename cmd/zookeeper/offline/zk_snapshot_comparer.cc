@@ -10,6 +10,7 @@
 
 #include "cmd/cli/help.h"
 #include "cmd/terminal/output.h"
+#include "cmd/tool/run_command.h"
 #include "cmd/zookeeper/common/zk_cli_args.h"
 #include "cmd/zookeeper/common/zk_snapshot_tree.h"
 #include "cmd/zookeeper/offline/zk_tools.h"
@@ -232,11 +233,7 @@ std::string summary(const TreeInfo& info) {
 }
 
 int run_comparer(const Invocation& invocation, const Parsed&) {
-  for (const auto& arg : invocation.args) {
-    if (arg != "--help" && arg != "-h") continue;
-    fmt::print("{}", command_help(invocation));
-    return 0;
-  }
+  if (std::ranges::any_of(invocation.args, is_help_option)) return print_text(command_help(invocation));
   const auto args = parse_zk_args(invocation.args, kParsed);
   if (!args) {
     fmt::print(stderr, "{}\n", args.error().cause);

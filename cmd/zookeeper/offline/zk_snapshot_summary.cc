@@ -7,6 +7,7 @@
 
 #include "cmd/cli/help.h"
 #include "cmd/terminal/output.h"
+#include "cmd/tool/run_command.h"
 #include "cmd/zookeeper/common/zk_snapshot_tree.h"
 #include "cmd/zookeeper/offline/zk_tools.h"
 #include "core/text/number.h"
@@ -50,10 +51,7 @@ std::vector<SubtreeSummary> summarize_subtrees(const SnapshotTree& snapshot, con
 
 int run_snapshot_summary(const Invocation& invocation, const Parsed&) {
   const auto& args = invocation.args;
-  if (!args.empty() && (args[0] == "--help" || args[0] == "-h")) {
-    fmt::print("{}", command_help(invocation));
-    return 0;
-  }
+  if (!args.empty() && is_help_option(args[0])) return print_text(command_help(invocation));
   const auto depth_max = args.size() == 3 ? parse_java_integer<int32_t>(args[2]) : std::nullopt;
   if (!depth_max) {
     fmt::print(stderr, "{}", kSummaryUsage);

@@ -9,6 +9,7 @@
 #include "cmd/cli/help.h"
 #include "cmd/process/wall_clock.h"
 #include "cmd/terminal/output.h"
+#include "cmd/tool/run_command.h"
 #include "cmd/zk_client/zk_cli_text.h"
 #include "cmd/zookeeper/common/zk_snapshot_tree.h"
 #include "cmd/zookeeper/offline/zk_tools.h"
@@ -121,10 +122,7 @@ int run_snapshot_toolkit(const Invocation& invocation, const Parsed&) {
   size_t i = 0;
   const auto& args = invocation.args;
   for (; i < args.size(); ++i) {
-    if (args[i] == "--help" || args[i] == "-h") {
-      fmt::print("{}", command_help(invocation));
-      return 0;
-    }
+    if (is_help_option(args[i])) return print_text(command_help(invocation));
     if (args[i] != "-d" && args[i] != "-json") break;
     (args[i] == "-d" ? data : json) = true;
   }

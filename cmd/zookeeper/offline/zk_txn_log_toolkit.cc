@@ -6,11 +6,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cctype>
 #include <cstdio>
 #include <iostream>
 
 #include "cmd/cli/help.h"
+#include "cmd/tool/run_command.h"
 #include "cmd/zookeeper/common/zk_cli_args.h"
 #include "cmd/zookeeper/offline/zk_tools.h"
 #include "cmd/zookeeper/offline/zk_txn_text.h"
@@ -244,11 +246,7 @@ int chop(LogFileReader& log, const TxnLogRequest& o) {
 }
 
 int run_txn_log_toolkit(const Invocation& invocation, const Parsed&) {
-  for (const auto& arg : invocation.args) {
-    if (arg != "-h" && arg != "--help") continue;
-    std::fputs(command_help(invocation).c_str(), stdout);
-    return 0;
-  }
+  if (std::ranges::any_of(invocation.args, is_help_option)) return print_text(command_help(invocation));
 
   const auto usage_error = [] {
     std::fputs(kTxnLogUsage, stdout);

@@ -18,6 +18,7 @@
 #include "cmd/process/logging.h"
 #include "cmd/process/wait_policy.h"
 #include "cmd/server_setup/zk_script_env.h"
+#include "cmd/tool/run_command.h"
 #include "cmd/zookeeper/shell/zk_cli_rows.h"
 #include "cmd/zookeeper/shell/zk_cli_shell.h"
 #include "core/base/failure.h"
@@ -242,10 +243,7 @@ std::vector<std::string> without_yes(const Invocation& invocation, std::vector<s
 int run_with(const Invocation& invocation, const std::vector<std::string>& words, bool kafka,
              const std::string& server) {
   start_tool_logging();
-  if (!words.empty() && words[0] == "--help") {
-    fmt::print("{}", command_help(invocation));
-    return 0;
-  }
+  if (!words.empty() && words[0] == "--help") return print_text(command_help(invocation));
   std::vector<std::string> others = words;
   const auto format = take_format(others);
   if (!format) {
