@@ -1,10 +1,16 @@
 #include <algorithm>
-#include <cstdio>
 #include <ctime>
 
 #include "cmd/zk_client/zk_cli_text.h"
 
 namespace kz::cmd {
+namespace {
+
+// In the order in which the shell prints them.
+constexpr std::pair<char, int32_t> kPermLetters[] = {
+    {'c', zk::kPermCreate}, {'d', zk::kPermDelete}, {'r', zk::kPermRead}, {'w', zk::kPermWrite}, {'a', zk::kPermAdmin}};
+
+}  // namespace
 
 std::vector<zk::Acl> parse_acl(std::string_view text, std::vector<std::string>& warnings) {
   std::vector<zk::Acl> out;
@@ -23,24 +29,11 @@ std::vector<zk::Acl> parse_acl(std::string_view text, std::vector<std::string>& 
     zk::Acl acl;
     acl.id = {part.substr(0, first), part.substr(first + 1, last - first - 1)};
     for (char c : part.substr(last + 1)) {
-      switch (c) {
-        case 'r':
-          acl.perms |= zk::kPermRead;
-          break;
-        case 'w':
-          acl.perms |= zk::kPermWrite;
-          break;
-        case 'c':
-          acl.perms |= zk::kPermCreate;
-          break;
-        case 'd':
-          acl.perms |= zk::kPermDelete;
-          break;
-        case 'a':
-          acl.perms |= zk::kPermAdmin;
-          break;
-        default:
-          warnings.push_back("Unknown perm type: " + std::string(1, c));
+      const auto* known = std::ranges::find(kPermLetters, c, &std::pair<char, int32_t>::first);
+      if (known != std::end(kPermLetters)) {
+        acl.perms |= known->second;
+      } else {
+        warnings.push_back("Unknown perm type: " + std::string(1, c));
       }
     }
     out.push_back(std::move(acl));
@@ -117,11 +110,9 @@ std::string zk_error_text(zk::KeeperCode code, const std::string& path) {
 
 std::string perm_letters(int32_t perms) {
   std::string out;
-  if ((perms & zk::kPermCreate) != 0) out += 'c';
-  if ((perms & zk::kPermDelete) != 0) out += 'd';
-  if ((perms & zk::kPermRead) != 0) out += 'r';
-  if ((perms & zk::kPermWrite) != 0) out += 'w';
-  if ((perms & zk::kPermAdmin) != 0) out += 'a';
+  for (const auto& [letter, perm] : kPermLetters) {
+    if ((perms & perm) != 0) out += letter;
+  }
   return out;
 }
 
@@ -135,11 +126,7 @@ std::string java_date(int64_t wall_ms) {
 }
 
 std::string format_stat(const zk::Stat& s) {
-  const auto hex = [](int64_t v) {
-    char text[24];
-    std::snprintf(text, sizeof text, "0x%llx", static_cast<unsigned long long>(v));
-    return std::string(text);
-  };
+  const auto hex = [](int64_t v) { return fmt::format("0x{:x}", static_cast<uint64_t>(v)); };
   return "cZxid = " + hex(s.czxid) + "\nctime = " + java_date(s.ctime) + "\nmZxid = " + hex(s.mzxid) +
          "\nmtime = " + java_date(s.mtime) + "\npZxid = " + hex(s.pzxid) +
          "\ncversion = " + std::to_string(s.cversion) + "\ndataVersion = " + std::to_string(s.version) +
@@ -152,21 +139,17 @@ Fallible<void> check_znode_path(std::string_view path) {
   if (path.front() != '/') return failure("Path must start with / character");
   if (path.size() == 1) return {};
   if (path.back() == '/') return failure("Path must not end with / character");
-  const std::string text(path);
   for (size_t i = 1; i < path.size(); ++i) {
-    const auto at = " @" + std::to_string(i);
+    const auto invalid = [&](const char* cause) {
+      return failure(fmt::format("Invalid path string \"{}\" caused by {} @{}", path, cause, i));
+    };
     const char c = path[i];
     const bool ends = i + 1 == path.size() || path[i + 1] == '/';
-    if (c == '\0') return failure("Invalid path string \"" + text + "\" caused by null character not allowed" + at);
-    if (c == '/' && path[i - 1] == '/') {
-      return failure("Invalid path string \"" + text + "\" caused by empty node name specified" + at);
-    }
-    if (c == '.' && ends && (path[i - 1] == '/' || (path[i - 1] == '.' && path[i - 2] == '/'))) {
-      return failure("Invalid path string \"" + text + "\" caused by relative paths not allowed" + at);
-    }
-    if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) {
-      return failure("Invalid path string \"" + text + "\" caused by invalid character" + at);
-    }
+    if (c == '\0') return invalid("null character not allowed");
+    if (c == '/' && path[i - 1] == '/') return invalid("empty node name specified");
+    if (c == '.' && ends && (path[i - 1] == '/' || (path[i - 1] == '.' && path[i - 2] == '/')))
+      return invalid("relative paths not allowed");
+    if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) return invalid("invalid character");
   }
   return {};
 }
