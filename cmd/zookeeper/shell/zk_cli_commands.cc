@@ -111,8 +111,6 @@ CliStatus outcome_of(zk::KeeperCode code, const std::string& path) {
   return cli_error(zk_error_text(code, path));
 }
 
-CliStatus check_path(const std::string& path) { return check_znode_path(path); }
-
 std::expected<int32_t, CliError> parse_java_int(const std::string& text) {
   if (const auto value = parse_java_integer<int32_t>(text)) return *value;
   return uncaught("java.lang.NumberFormatException", "For input string: \"" + text + "\"");
@@ -120,7 +118,7 @@ std::expected<int32_t, CliError> parse_java_int(const std::string& text) {
 
 CliStatus visit_tree(CliSession& session, const std::string& path, bool watch,
                      const std::function<CliStatus(const std::string&)>& fn) {
-  KZ_RETURN_IF_ERROR(check_path(path));
+  KZ_RETURN_IF_ERROR(check_znode_path(path));
   KZ_RETURN_IF_ERROR(session.run(admin::get_znode, path, watch));
   KZ_RETURN_IF_ERROR(fn(path));
   return visit_below(session, path, watch, fn);

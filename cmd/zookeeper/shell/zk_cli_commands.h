@@ -13,14 +13,12 @@
 namespace kz::cmd {
 
 // A failed command: the message for stderr, if there is one, and the exit status.
-// Not a Failure, because the shell branches on `status` and `uncaught`.
+// Not a Failure, because the shell branches on `status`.
 struct CliError {
   std::string message;
   int status;
-  bool uncaught;  // Apache's shell exits with an uncaught exception on this error
 
-  explicit CliError(std::string text, int exit_status = 1, bool is_uncaught = false)
-      : message(std::move(text)), status(exit_status), uncaught(is_uncaught) {}
+  explicit CliError(std::string text, int exit_status = 1) : message(std::move(text)), status(exit_status) {}
   CliError(const Failure& error) : CliError(error.text()) {}  // NOLINT(google-explicit-constructor)
   // Apache's message for the error. Implicit, so that KZ_TRY works on the result of CliSession::run().
   CliError(const admin::ZnodeError& error);  // NOLINT(google-explicit-constructor)
@@ -37,7 +35,7 @@ CliStatus reported_failure();
 // Formats an uncaught Java exception, such as "java.lang.NumberFormatException", with its message.
 inline std::unexpected<CliError> uncaught(std::string_view exception, std::string_view message) {
   return std::unexpected(
-      CliError{"Exception in thread \"main\" " + std::string(exception) + ": " + std::string(message), 1, true});
+      CliError{"Exception in thread \"main\" " + std::string(exception) + ": " + std::string(message)});
 }
 
 struct ZkCommand {
@@ -67,7 +65,6 @@ std::expected<ZkArgs, CliError> parse_with_old_watch(const ZkCommand& command, W
                                                      std::span<const ZkOption> options, size_t words_min = 2);
 // Converts a result code other than kOk into Apache's error message.
 CliStatus outcome_of(zk::KeeperCode code, const std::string& path);
-CliStatus check_path(const std::string& path);
 // Parses like Integer.parseInt.
 std::expected<int32_t, CliError> parse_java_int(const std::string& text);
 // Calls fn(path) for the node and all its descendants. All children of a node are visited before any of its

@@ -141,7 +141,7 @@ CliStatus zk_create(CliSession& session, const Words& words) {
   const std::string& path = a.words[1];
   const auto acl = a.words.size() > 3 ? acl_of(session, a.words[3]) : zk::open_acl();
   // A sequential node's name may be empty: "/a/" becomes "/a/0000000000".
-  KZ_RETURN_IF_ERROR(check_path(sequential ? path + "1" : path));
+  KZ_RETURN_IF_ERROR(check_znode_path(sequential ? path + "1" : path));
   const auto data = a.words.size() > 2 ? std::optional(a.words[2]) : std::nullopt;
   KeeperCode code = KeeperCode::kInvalidAcl;  // an empty ACL list is rejected on the client side
   std::string created;
@@ -184,7 +184,7 @@ CliStatus zk_delete(CliSession& session, const Words& words) {
         "'delete path [version]' has been deprecated. Please use 'delete [-v version] path' instead.");
   const std::string& path = a.words[1];
   KZ_TRY(const auto version, version_of(a));
-  KZ_RETURN_IF_ERROR(check_path(path));
+  KZ_RETURN_IF_ERROR(check_znode_path(path));
   KZ_RETURN_IF_ERROR(session.run(admin::delete_znode, path, version));
   return {};
 }
@@ -198,7 +198,7 @@ CliStatus zk_deleteall(CliSession& session, const Words& words) {
     if (!given) return cli_error("-b argument must be an int value");
     batch = *given;
   }
-  KZ_RETURN_IF_ERROR(check_path(a.words[1]));
+  KZ_RETURN_IF_ERROR(check_znode_path(a.words[1]));
   if (session.console().asks) KZ_RETURN_IF_ERROR(confirm_deleteall(session, a.words[1]));
   std::vector<std::string> tree{a.words[1]};
   for (size_t i = 0; i < tree.size(); ++i) {
@@ -217,7 +217,7 @@ CliStatus zk_get(CliSession& session, const Words& words) {
   static constexpr ZkOption kOptions[] = {{"s"}, {"w"}, {"b"}, {"x"}};
   KZ_TRY(const auto a, parse_with_old_watch(*find_zk_command("get"), words, kOptions));
   const std::string& path = a.words[1];
-  KZ_RETURN_IF_ERROR(check_path(path));
+  KZ_RETURN_IF_ERROR(check_znode_path(path));
   KZ_TRY(const auto r, session.run(admin::get_znode, path, a.has("w")));
   const std::string data = r.data.value_or("null");  // Apache's shell encodes this word too
   session.console().print(a.has("x") ? hex_dump(data) : a.has("b") ? to_base64(data) : data);
@@ -230,7 +230,7 @@ CliStatus zk_get_acl(CliSession& session, const Words& words) {
   static constexpr ZkOption kOptions[] = {{"s"}};
   KZ_TRY(const auto a, parse_command(*find_zk_command("getAcl"), words, kOptions, 2));
   const std::string& path = a.words[1];
-  KZ_RETURN_IF_ERROR(check_path(path));
+  KZ_RETURN_IF_ERROR(check_znode_path(path));
   KZ_TRY(const auto r, session.run(admin::get_znode_acl, path));
   for (const auto& acl : r.entries) {
     session.console().print("'" + acl.id.scheme + ",'" + acl.id.id + "\n: " + perm_letters(acl.perms) + "\n");
@@ -253,7 +253,7 @@ CliStatus zk_ls(CliSession& session, const Words& words) {
       return CliStatus();
     });
   }
-  KZ_RETURN_IF_ERROR(check_path(path));
+  KZ_RETURN_IF_ERROR(check_znode_path(path));
   KZ_TRY(auto r, session.run(admin::get_znode_children, path, watch));
   print_names(session.console(), std::move(r.names));
   if (a.has("s")) session.console().print(format_stat(r.stat));
@@ -265,7 +265,7 @@ CliStatus zk_set(CliSession& session, const Words& words) {
   KZ_TRY(const auto a, parse_write_command(*find_zk_command("set"), words, kOptions, 3));
   const std::string& path = a.words[1];
   KZ_TRY(const auto version, version_of(a));
-  KZ_RETURN_IF_ERROR(check_path(path));
+  KZ_RETURN_IF_ERROR(check_znode_path(path));
   KZ_TRY(const std::string data, a.has("b") ? decode_base64_argument(a.words[2]) : a.words[2]);
   KZ_TRY(const zk::Stat stat, session.run(admin::set_znode, path, data, version));
   if (a.has("s")) session.console().print(format_stat(stat));
@@ -297,7 +297,7 @@ CliStatus zk_set_acl(CliSession& session, const Words& words) {
     KZ_RETURN_IF_ERROR(visit_tree(session, path, false, set_or_report));
     return outcome;
   }
-  KZ_RETURN_IF_ERROR(check_path(path));
+  KZ_RETURN_IF_ERROR(check_znode_path(path));
   KZ_RETURN_IF_ERROR(outcome_of(set(path), acl.empty() ? "null" : path));
   if (a.has("s")) session.console().print(format_stat(stat));
   return {};
@@ -307,7 +307,7 @@ CliStatus zk_stat(CliSession& session, const Words& words) {
   static constexpr ZkOption kOptions[] = {{"w"}};
   KZ_TRY(const auto a, parse_with_old_watch(*find_zk_command("stat"), words, kOptions));
   const std::string& path = a.words[1];
-  KZ_RETURN_IF_ERROR(check_path(path));
+  KZ_RETURN_IF_ERROR(check_znode_path(path));
   KZ_TRY(const zk::Stat stat, session.run(admin::stat_znode, path, a.has("w")));
   session.console().print(format_stat(stat));
   return {};

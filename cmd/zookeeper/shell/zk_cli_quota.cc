@@ -143,13 +143,13 @@ CliStatus check_no_nested_quota(CliSession& session, const std::string& path) {
 }
 
 CliStatus create_quota(CliSession& session, const std::string& path, const StatsTrack& quota) {
-  KZ_RETURN_IF_ERROR(check_path(path));
+  KZ_RETURN_IF_ERROR(check_znode_path(path));
   const auto exists = [&](const std::string& p) { return admin::znode_code(session.run(admin::stat_znode, p, false)); };
   const KeeperCode exists_code = exists(path);
   if (exists_code == KeeperCode::kNoNode) return cli_error(path + " does not exist.");
   if (exists_code != KeeperCode::kOk) return outcome_of(exists_code, path);
   // The root's quota node would be "/zookeeper/quota/", which is not a valid path.
-  KZ_RETURN_IF_ERROR(check_path(quota_path(path)));
+  KZ_RETURN_IF_ERROR(check_znode_path(quota_path(path)));
   KZ_RETURN_IF_ERROR(check_no_nested_quota(session, path));
   if (exists(std::string(zk::kQuotaPrefix)) == KeeperCode::kNoNode) {
     for (const char* node : {"/zookeeper", "/zookeeper/quota"}) {
@@ -234,7 +234,7 @@ CliStatus zk_list_quota(CliSession& session, const Words& words) {
 CliStatus zk_del_quota(CliSession& session, const Words& words) {
   KZ_TRY(const auto a, parse_write_command(*find_zk_command("delquota"), words, kDeleteOptions, 2));
   const std::string& path = a.words[1];
-  KZ_RETURN_IF_ERROR(check_path(limits_path(path)));
+  KZ_RETURN_IF_ERROR(check_znode_path(limits_path(path)));
   KeeperCode code = KeeperCode::kOk;
   auto limit = read_track(session, limits_path(path), code);
   if (!limit) {

@@ -79,7 +79,7 @@ CliStatus print_zk_rows(CliSession& session, const Words& words, Format format, 
   }
   KZ_TRY(const auto args, parse_command(*command, words, std::span(kOptions).first(list ? 2 : 1), 2));
   const std::string& path = args.words[1];
-  KZ_RETURN_IF_ERROR(check_path(path));
+  KZ_RETURN_IF_ERROR(check_znode_path(path));
   Rows rows(format, acl   ? std::span<const Column>(kAclColumns)
                     : get ? std::span<const Column>(kNodeColumns)
                           : kStatColumns);

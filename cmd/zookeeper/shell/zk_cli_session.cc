@@ -88,13 +88,6 @@ CliSession::Reply CliSession::raw(OpCode op, Slice body, client::ZkClient::Watch
   });
 }
 
-void CliSession::add_auth_later(const std::string& scheme, const std::optional<std::string>& auth) {
-  await_code([&](client::ZkClient& zk, auto done) {
-    zk.add_auth(scheme, auth, [](KeeperCode) {});
-    done(KeeperCode::kOk);
-  });
-}
-
 std::string CliSession::with_chroot(const std::string& path) {
   if (chroot_.empty()) return path;
   return path == "/" ? chroot_ : chroot_ + path;

@@ -65,7 +65,6 @@ class CliSession {
   zk::KeeperCode await_code(Start start) {
     return zookeeper_.wait<zk::KeeperCode>(std::move(start));
   }
-  void add_auth_later(const std::string& scheme, const std::optional<std::string>& auth);
   std::string with_chroot(const std::string& path);           // prepends the chroot
   std::string without_chroot(const std::string& path) const;  // removes the chroot
 

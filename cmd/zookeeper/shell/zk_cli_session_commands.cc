@@ -68,11 +68,12 @@ CliStatus zk_add_auth(CliSession& session, const Words& words) {
   const auto auth = a.words.size() > 2 ? std::optional(a.words[2]) : std::nullopt;
   // If authentication fails, the session prints an AuthFailed event, so the command reports no error itself. While
   // disconnected, the credentials are sent on the next connection.
-  if (!session.connected()) {
-    session.add_auth_later(a.words[1], auth);
-    return {};
-  }
-  session.await_code([&](client::ZkClient& zk, auto done) { zk.add_auth(a.words[1], auth, done); });
+  const bool connected = session.connected();
+  session.await_code([&](client::ZkClient& zk, auto done) {
+    if (connected) return zk.add_auth(a.words[1], auth, done);
+    zk.add_auth(a.words[1], auth, [](KeeperCode) {});
+    done(KeeperCode::kOk);
+  });
   return {};
 }
 
@@ -96,7 +97,7 @@ CliStatus zk_add_watch(CliSession& session, const Words& words) {
 CliStatus zk_all_children(CliSession& session, const Words& words) {
   KZ_TRY(const auto a, parse_command(*find_zk_command("getAllChildrenNumber"), words, {}, 2));
   const std::string& path = a.words[1];
-  KZ_RETURN_IF_ERROR(check_path(path));
+  KZ_RETURN_IF_ERROR(check_znode_path(path));
   zk::GetAllChildrenNumberResponse r;
   const KeeperCode code =
       session.call(OpCode::kGetAllChildrenNumber, zk::GetAllChildrenNumberRequest{session.with_chroot(path)}, r);
@@ -131,7 +132,7 @@ CliStatus zk_config(CliSession& session, const Words& words) {
 CliStatus zk_ephemerals(CliSession& session, const Words& words) {
   KZ_TRY(const auto a, parse_command(*find_zk_command("getEphemerals"), words, {}, 0));
   const std::string prefix = a.words.size() > 1 ? a.words[1] : "/";
-  KZ_RETURN_IF_ERROR(check_path(prefix));
+  KZ_RETURN_IF_ERROR(check_znode_path(prefix));
   zk::GetEphemeralsResponse r;
   const KeeperCode code = session.call(OpCode::kGetEphemerals, zk::GetEphemeralsRequest{prefix}, r);
   if (code != KeeperCode::kOk) return outcome_of(code, "null");
@@ -180,7 +181,7 @@ CliStatus zk_remove_watches(CliSession& session, const Words& words) {
   static constexpr ZkOption kOptions[] = {{"c"}, {"d"}, {"p"}, {"r"}, {"a"}, {"l"}};
   KZ_TRY(const auto a, parse_command(*find_zk_command("removewatches"), words, kOptions, 2));
   const std::string& path = a.words[1];
-  KZ_RETURN_IF_ERROR(check_path(path));
+  KZ_RETURN_IF_ERROR(check_znode_path(path));
   const auto type = a.has("c")   ? zk::WatcherType::kChildren
                     : a.has("d") ? zk::WatcherType::kData
                     : a.has("p") ? zk::WatcherType::kPersistent
@@ -193,7 +194,7 @@ CliStatus zk_remove_watches(CliSession& session, const Words& words) {
 
 CliStatus zk_sync(CliSession& session, const Words& words) {
   KZ_TRY(const auto a, parse_command(*find_zk_command("sync"), words, {}, 2));
-  KZ_RETURN_IF_ERROR(check_path(a.words[1]));
+  KZ_RETURN_IF_ERROR(check_znode_path(a.words[1]));
   const KeeperCode code = admin::znode_code(session.run(admin::sync_znode, a.words[1]));
   session.console().print(code == KeeperCode::kOk
                               ? "Sync is OK\n"

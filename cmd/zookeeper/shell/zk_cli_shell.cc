@@ -31,11 +31,6 @@ std::map<std::string, std::string> usages() {
   return all;
 }
 
-bool is_shell_command(std::string_view name) {
-  return std::any_of(std::begin(kShellCommands), std::end(kShellCommands),
-                     [&](const auto& c) { return name == c.name; });
-}
-
 // Returns a hint for a command that has failed, or "". Data and credentials are not examined.
 std::string failure_hint(CliSession& session, const Words& words) {
   const auto path = std::ranges::find_if(words, [](const std::string& word) { return word.starts_with('/'); });
@@ -115,7 +110,7 @@ CliStatus ZkShell::run(const Words& words) {
     return run(now);
   }
   const ZkCommand* command = find_zk_command(name);
-  if (command == nullptr && !is_shell_command(name)) {
+  if (!usages().contains(name)) {
     if (wait_policy().apache_messages || failure_hint(session_, words).empty()) print_zk_usage(console);
     return std::unexpected(CliError{"Command not found: Command not found " + name, kNotFoundStatus});
   }
