@@ -123,7 +123,7 @@ constexpr Wording kDoctorWording[] = {
     {"escape_malformed", "malformed \\uxxxx escape", "write a backslash as \\\\"},
     {"no_known_error", "the file contains no error that kz doctor recognizes"},
 
-    // Errors in logs; cmd/checks/error_causes.cc recognizes them
+    // Errors in logs; cmd/checks/known_errors.cc recognizes them
     {"protocol_error", "{message}",
      "{retriable?clients retry automatically; if the error persists, check the cluster with `$ kz status`}"},
     {"message_unknown", "kz doctor does not recognize this message",
