@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
+#include <boost/json/value_from.hpp>
 #include <utility>
 
 #include "cmd/deploy/planning/plan.h"
@@ -18,10 +19,6 @@ namespace {
 std::string shown_value(const std::optional<std::string>& value) {
   if (!value) return "(not set)";
   return value->empty() ? "\"\"" : escape_controls(escape_property(*value, false));
-}
-
-boost::json::value nullable_json(const std::optional<std::string>& value) {
-  return value ? boost::json::value(*value) : boost::json::value();
 }
 
 }  // namespace
@@ -62,29 +59,20 @@ boost::json::value findings_json(const Findings& findings) {
 }
 
 boost::json::value plan_json(const Plan& plan) {
+  using boost::json::object, boost::json::value_from;
   boost::json::array changes;
   for (const ServerChange& change : plan.changes) {
     boost::json::array differences;
-    for (const Difference& difference : change.differences) {
-      boost::json::object item;
-      item["key"] = difference.key;
-      item["from"] = nullable_json(difference.from);
-      item["to"] = nullable_json(difference.to);
-      differences.push_back(std::move(item));
-    }
-    boost::json::object item;
-    item["host"] = change.server.host;
-    item["role"] = role_name(change.server.role);
-    item["action"] = action_name(change.kind);
-    item["differences"] = std::move(differences);
-    changes.push_back(std::move(item));
+    for (const auto& [key, from, to] : change.differences)
+      differences.push_back(object{{"key", key}, {"from", value_from(from)}, {"to", value_from(to)}});
+    changes.push_back(object{{"host", change.server.host},
+                             {"role", role_name(change.server.role)},
+                             {"action", action_name(change.kind)},
+                             {"differences", std::move(differences)}});
   }
-  boost::json::object out;
-  out["changes"] = std::move(changes);
-  const std::vector<std::string> steps = certificate_steps(plan.certificates);
-  out["certificates"] = boost::json::array(steps.begin(), steps.end());
-  out["findings"] = findings_json(plan.findings);
-  return out;
+  return object{{"changes", std::move(changes)},
+                {"certificates", value_from(certificate_steps(plan.certificates))},
+                {"findings", findings_json(plan.findings)}};
 }
 
 }  // namespace kz::deploy
