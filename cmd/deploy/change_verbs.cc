@@ -50,6 +50,13 @@ void print_apply_result(const VerbCall& call, const ClusterSpec& spec, const App
   }
 }
 
+Fallible<int> run_on_selection(const VerbCall& call, decltype(start_servers)& operation) {
+  KZ_TRY(ClusterSpec spec, call.load_spec());
+  KZ_RETURN_IF_ERROR(
+      operation(*call.connect(std::move(spec)), call.lock_owner(), call.selection(), call.run_options()));
+  return 0;
+}
+
 }  // namespace
 
 Fallible<int> run_apply(const VerbCall& call) {
@@ -82,26 +89,11 @@ Fallible<int> run_rollback(const VerbCall& call) {
   return 0;
 }
 
-Fallible<int> run_start(const VerbCall& call) {
-  KZ_TRY(ClusterSpec spec, call.load_spec());
-  KZ_RETURN_IF_ERROR(
-      start_servers(*call.connect(std::move(spec)), call.lock_owner(), call.selection(), call.run_options()));
-  return 0;
-}
+Fallible<int> run_start(const VerbCall& call) { return run_on_selection(call, start_servers); }
 
-Fallible<int> run_stop(const VerbCall& call) {
-  KZ_TRY(ClusterSpec spec, call.load_spec());
-  KZ_RETURN_IF_ERROR(
-      stop_servers(*call.connect(std::move(spec)), call.lock_owner(), call.selection(), call.run_options()));
-  return 0;
-}
+Fallible<int> run_stop(const VerbCall& call) { return run_on_selection(call, stop_servers); }
 
-Fallible<int> run_restart(const VerbCall& call) {
-  KZ_TRY(ClusterSpec spec, call.load_spec());
-  KZ_RETURN_IF_ERROR(
-      restart_servers(*call.connect(std::move(spec)), call.lock_owner(), call.selection(), call.run_options()));
-  return 0;
-}
+Fallible<int> run_restart(const VerbCall& call) { return run_on_selection(call, restart_servers); }
 
 Fallible<RemoveOptions> removal_options(const VerbCall& call) {
   RemoveOptions options{.lock_owner = call.lock_owner(),
