@@ -2,12 +2,9 @@
 
 #include <fmt/format.h>
 
-#include "cmd/deploy/agent/certificates.h"
 #include "cmd/deploy/agent/inter_broker_access.h"
 #include "cmd/deploy/agent/kerberos_helper.h"
-#include "cmd/deploy/agent/release_store.h"
 #include "cmd/deploy/planning/extra_listeners.h"
-#include "cmd/deploy/planning/render.h"
 #include "cmd/deploy/planning/secure_settings.h"
 #include "cmd/deploy/planning/topology.h"
 #include "core/admin/cluster.h"
@@ -50,25 +47,7 @@ Fallible<std::unique_ptr<cmd::AdminSession>> open_as_reader(const KafkaAccess& a
   return open_admin_session(access.properties);
 }
 
-// A server may accept clients on only one address, which need not be that of its host.
-std::string zookeeper_client_address(const AgentSession& session, const HostSpec& host) {
-  const ReleaseStore store({.cluster = session.cluster.name, .host = host, .role = Role::kZooKeeper});
-  const Settings settings = release_settings(store.load(store.selection().links.current).value_or(Release()));
-  // A secure server's certificate is valid only for the address of its host.
-  const std::string address = session.cluster.secure ? "" : setting_or(settings, "clientPortAddress");
-  return is_wildcard_address(address) ? host.address : address;
-}
-
 }  // namespace
-
-Fallible<ZooKeeperAccess> zookeeper_access(const AgentSession& session, const HostSpec& server) {
-  ZooKeeperAccess access{.host = zookeeper_client_address(session, server), .port = server.zookeeper->client_port};
-  if (!session.cluster.secure) return access;
-  auto context = net::TlsContext::make(host_tls_settings(session.host), net::TlsSide::kClient);
-  if (!context) return failure(context.error().text(), "run `kz deploy apply`", Errc::kUnavailable);
-  access.tls.context = std::move(*context);
-  return access;
-}
 
 Fallible<std::unique_ptr<cmd::AdminSession>> open_admin_session(Settings properties) {
   properties.insert(kQuickRetries.begin(), kQuickRetries.end());

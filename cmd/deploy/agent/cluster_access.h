@@ -1,4 +1,4 @@
-// How the agent of a host connects to Kafka and ZooKeeper. All handlers get their connections from here.
+// How the agent of a host connects to Kafka. All handlers get their connections from here.
 #pragma once
 #include <cstdint>
 #include <memory>
@@ -8,17 +8,8 @@
 
 #include "cmd/deploy/agent/handlers.h"
 #include "cmd/kafka_client/client_session.h"
-#include "net/tls/tls_handshake.h"
 
 namespace kz::deploy {
-
-struct ZooKeeperAccess {
-  std::string host{};
-  uint16_t port = 0;
-  net::TlsConfig tls{};  // empty for plain text
-};
-// Returns how to reach the ZooKeeper server of a host that has one.
-Fallible<ZooKeeperAccess> zookeeper_access(const AgentSession& session, const HostSpec& server);
 
 // Creates a client with these properties, including bootstrap.servers. It connects with its first request.
 Fallible<std::unique_ptr<cmd::AdminSession>> open_admin_session(Settings properties);

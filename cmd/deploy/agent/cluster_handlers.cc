@@ -11,10 +11,13 @@
 #include <set>
 
 #include "cmd/deploy/agent/canary.h"
+#include "cmd/deploy/agent/certificates.h"
 #include "cmd/deploy/agent/cluster_access.h"
 #include "cmd/deploy/agent/drain.h"
+#include "cmd/deploy/agent/release_store.h"
 #include "cmd/deploy/model/certificate_requests.h"
 #include "cmd/deploy/model/cluster_requests.h"
+#include "cmd/deploy/planning/render.h"
 #include "cmd/deploy/planning/topology.h"
 #include "cmd/zk_client/four_letter_client.h"
 #include "cmd/zk_client/znodes.h"
@@ -29,6 +32,7 @@
 #include "core/text/host_port.h"
 #include "core/text/number.h"
 #include "core/text/text.h"
+#include "net/tls/tls_handshake.h"
 
 namespace kz::deploy {
 namespace {
@@ -38,13 +42,27 @@ constexpr int32_t kKafkaChangeTimeoutMs = 30'000;
 constexpr size_t kVerdictLinesMax = 10;
 constexpr int8_t kBrokerResource = kafka::config_resource::kBroker;
 
+// A server may accept clients on only one address, which need not be that of its host.
+std::string zookeeper_client_address(const AgentSession& session) {
+  const HostSpec& host = session.host;
+  const ReleaseStore store({.cluster = session.cluster.name, .host = host, .role = Role::kZooKeeper});
+  const Settings settings = release_settings(store.load(store.selection().links.current).value_or(Release()));
+  // A secure server's certificate is valid only for the address of its host.
+  const std::string address = session.cluster.secure ? "" : setting_or(settings, "clientPortAddress");
+  return is_wildcard_address(address) ? host.address : address;
+}
+
 Fallible<ZooKeeperState> handle_query_zookeeper(AgentSession& session, const QueryZooKeeper&) {
   if (!session.host.zookeeper) return ZooKeeperState{};
-  const Fallible<ZooKeeperAccess> access = zookeeper_access(session, session.host);
-  // A host without a usable certificate must not block the `apply` that issues one.
-  if (!access && access.error().code == Errc::kUnavailable) return ZooKeeperState{};
-  KZ_RETURN_IF_ERROR(access);
-  admin::ZooKeeperHealth server = cmd::query_zookeeper(access->host, access->port, access->tls, kSrvrQueryTimeoutMs);
+  net::TlsConfig tls;
+  if (session.cluster.secure) {
+    auto context = net::TlsContext::make(host_tls_settings(session.host), net::TlsSide::kClient);
+    // A host without a usable certificate must not block the `apply` that issues one.
+    if (!context) return ZooKeeperState{};
+    tls.context = std::move(*context);
+  }
+  admin::ZooKeeperHealth server = cmd::query_zookeeper(zookeeper_client_address(session),
+                                                       session.host.zookeeper->client_port, tls, kSrvrQueryTimeoutMs);
   return ZooKeeperState{server.has_quorum() ? server.mode : "",
                         parse_decimal_or_hex<Zxid>(server.statistics["Zxid"]).value_or(0), !server.mode.empty()};
 }
