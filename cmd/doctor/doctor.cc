@@ -137,24 +137,18 @@ std::vector<HostPort> registered_brokers(const HostPort& zookeeper, Finding& fin
   return brokers;
 }
 
-struct GivenAddress {
-  HostPort address;
-  bool port_given = true;
-};
-
 // Checks the addresses, and then the clusters found there. With brokers_expected, the addresses were given as bootstrap
 // servers, so a ZooKeeper address is a problem.
-void check_addresses(const std::vector<GivenAddress>& addresses, bool brokers_expected,
-                     const std::string& command_config, Findings& out) {
+void check_addresses(std::vector<ProbedAddress> addresses, bool brokers_expected, const std::string& command_config,
+                     Findings& out) {
   std::vector<HostPort> all;
-  for (const GivenAddress& given : addresses) all.push_back(given.address);
+  for (const ProbedAddress& given : addresses) all.push_back(given.facts.address);
   const auto probed = probe_addresses(all);
   // The client settings come from --command-config or from the context in kz.toml.
   const bool client_secured =
       !command_config.empty() || ClientConfig(ClientKind::kAdmin).text("security.protocol") != "PLAINTEXT";
-  std::vector<ProbedAddress> results;
-  for (size_t i = 0; i < probed.size(); ++i) results.push_back({probed[i], addresses[i].port_given});
-  Findings found = address_findings(results), unchecked;
+  for (size_t i = 0; i < probed.size(); ++i) addresses[i].facts = probed[i];
+  Findings found = address_findings(addresses), unchecked;
   std::vector<HostPort> brokers;
   for (const AddressFacts& facts : probed) {
     // A TLS or unidentified port may be the secured listener that those settings are meant for.
@@ -199,9 +193,9 @@ void check_client_file(const std::string& file, const std::vector<Property>& pro
       }
     }
   }
-  std::vector<GivenAddress> addresses;
+  std::vector<ProbedAddress> addresses;
   const auto list = parse_bootstrap(servers);
-  for (const auto& server : list.servers) addresses.push_back({server});
+  for (const auto& server : list.servers) addresses.push_back({{.address = server}});
   if (!list.bad.empty()) {
     out.push_back(Finding::problem("bootstrap_invalid", file, {{"address", list.bad}}));
   }
@@ -349,7 +343,7 @@ int print_findings(const Findings& findings, Format format, bool checked_system,
 int run_doctor(const Invocation& invocation, const Parsed& parsed) {
   start_tool_logging(LogLayout::kKafkaTool, log::Level::kError);  // connection warnings would repeat the findings
   Findings found;
-  std::vector<GivenAddress> addresses;
+  std::vector<ProbedAddress> addresses;
   const bool cluster = parsed.words().empty();
   if (parsed.has("offline") && (cluster || !std::ranges::all_of(parsed.words(), names_file)))
     return report_usage_error(invocation, {"--offline applies only to files", "", "name server.properties or zoo.cfg"});
@@ -367,7 +361,7 @@ int run_doctor(const Invocation& invocation, const Parsed& parsed) {
           invocation, {"--bootstrap-server '" + parsed.get("bootstrap-server") + "' is not a valid address", "",
                        "use a comma-separated list of host:port"});
     }
-    for (const auto& server : list.servers) addresses.push_back({server});
+    for (const auto& server : list.servers) addresses.push_back({{.address = server}});
   }
   bool checked_system = false;
   for (const std::string& word : parsed.words()) {
@@ -376,9 +370,9 @@ int run_doctor(const Invocation& invocation, const Parsed& parsed) {
     } else if (names_file(word)) {
       checked_system |= check_file(word, invocation, parsed.has("offline"), found);
     } else if (const auto address = parse_host_port(word)) {
-      addresses.push_back({*address});
+      addresses.push_back({{.address = *address}});
     } else {
-      for (const uint16_t port : kUsualPorts) addresses.push_back({{word, port}, false});
+      for (const uint16_t port : kUsualPorts) addresses.push_back({{.address = {word, port}}, false});
     }
   }
   checked_system |= !addresses.empty();
@@ -386,7 +380,7 @@ int run_doctor(const Invocation& invocation, const Parsed& parsed) {
   // With a HOST argument, the remedies go to that host instead of the context.
   CommandWords target = cluster ? target_words(invocation, parsed) : CommandWords();
   if (!cluster && !addresses.empty()) {
-    target = {"-b", addresses.back().address.text()};
+    target = {"-b", addresses.back().facts.address.text()};
     if (!command_config.empty()) target.insert(target.end(), {"--command-config", command_config});
   }
   std::stable_sort(found.begin(), found.end(), [](const Finding& a, const Finding& b) { return a.level < b.level; });
