@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "cmd/checks/machine.h"
 #include "cmd/cli/command.h"
 #include "cmd/environment/system_properties.h"
 #include "cmd/environment/zk_tls.h"
@@ -13,22 +14,12 @@
 #include "core/admin/znodes.h"
 #include "core/client/zk/zk_client.h"
 #include "core/text/host_port.h"
-#include "net/socket.h"
 
 namespace kz::cmd {
 namespace {
 
 constexpr int kSrvrTimeoutMs = 1500;
 constexpr size_t kEnsembleServersMax = 16;  // a broker supplies the list, and each server may take the timeout
-
-// Returns the IP addresses and port of a server.
-std::vector<std::string> endpoints_of(const client::ZkConnectString::Host& server) {
-  std::vector<std::string> out;
-  for (const net::Address& address : net::resolve(server.host, server.port).value_or(std::vector<net::Address>())) {
-    out.push_back(host_port_text(address.ip(), server.port));
-  }
-  return out;
-}
 
 net::TlsConfig tool_zookeeper_tls() {
   const auto system = load_system_properties(Launcher::kKafkaTool);
@@ -58,7 +49,8 @@ std::vector<admin::ZooKeeperHealth> query_ensemble(const std::string& connect,
   const net::TlsConfig used_tls = tls ? *tls : tool_zookeeper_tls();
   std::set<std::string> seen;
   for (const auto& server : ensemble->hosts) {
-    const std::vector<std::string> endpoints = endpoints_of(server);
+    std::vector<std::string> endpoints = ip_addresses(server.host);
+    for (std::string& endpoint : endpoints) endpoint = host_port_text(endpoint, server.port);
     if (std::ranges::any_of(endpoints, [&](const std::string& e) { return seen.contains(e); })) continue;  // an alias
     seen.insert(endpoints.begin(), endpoints.end());
     out.push_back(query_zookeeper(server.host, server.port, used_tls, kSrvrTimeoutMs));

@@ -7,11 +7,11 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
-#include <cstdlib>
 #include <optional>
 #include <sstream>
 #include <string_view>
 
+#include "cmd/environment/system_properties.h"
 #include "core/text/join.h"
 #include "core/text/text.h"
 
@@ -19,12 +19,6 @@ namespace kz::cmd {
 namespace {
 
 constexpr std::string_view kContextKeys[] = {"bootstrap-server", "zookeeper", "command-config"};
-
-// Returns "" if the variable is not set.
-std::string environment_value(const char* name) {
-  const char* value = std::getenv(name);
-  return value != nullptr ? value : "";
-}
 
 std::string& selected_context() {
   static std::string name;
@@ -91,7 +85,7 @@ Fallible<toml::table> read_toml(const std::string& path, const std::string* text
 
 // Returns --context or $KZ_CONTEXT. Empty if there is neither.
 std::string requested_context() {
-  return selected_context().empty() ? environment_value("KZ_CONTEXT") : selected_context();
+  return selected_context().empty() ? process_variable("KZ_CONTEXT") : selected_context();
 }
 
 // Returns the file's `context` key, or else its only context. Empty if there is none.
@@ -121,7 +115,7 @@ std::string no_such_context(const std::string& path, const toml::table& root, co
 
 // A missing file is empty, unless $KZ_CONFIG names it.
 Fallible<toml::table> read_optional_toml(const std::string& path) {
-  if (environment_value("KZ_CONFIG").empty() && access(path.c_str(), F_OK) != 0) return toml::table();
+  if (process_variable("KZ_CONFIG").empty() && access(path.c_str(), F_OK) != 0) return toml::table();
   return read_toml(path);
 }
 
@@ -177,9 +171,9 @@ Fallible<std::map<std::string, std::string>> context_values(const std::string& p
 }  // namespace
 
 std::string config_path() {
-  if (std::string named = environment_value("KZ_CONFIG"); !named.empty()) return named;
-  if (const std::string xdg = environment_value("XDG_CONFIG_HOME"); !xdg.empty()) return xdg + "/kz/kz.toml";
-  const std::string home = environment_value("HOME");
+  if (std::string named = process_variable("KZ_CONFIG"); !named.empty()) return named;
+  if (const std::string xdg = process_variable("XDG_CONFIG_HOME"); !xdg.empty()) return xdg + "/kz/kz.toml";
+  const std::string home = process_variable("HOME");
   return home.empty() ? home : home + "/.config/kz/kz.toml";
 }
 
@@ -236,7 +230,7 @@ Fallible<std::map<std::string, std::string>> configured_defaults(const Command& 
   const bool dev = is_dev(command);
   const std::string path = config_path();
   if (path.empty() || access(path.c_str(), F_OK) != 0) {
-    if (!environment_value("KZ_CONFIG").empty())
+    if (!process_variable("KZ_CONFIG").empty())
       return failure("KZ_CONFIG is set to " + path + ", which does not exist");
     if (const std::string context = requested_context(); !context.empty() && !dev) {
       return failure((selected_context().empty() ? "KZ_CONTEXT is set to '" : "--context is '") + context +

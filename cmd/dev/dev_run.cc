@@ -6,6 +6,7 @@
 #include <boost/json/serialize.hpp>
 #include <cstdio>
 
+#include "cmd/checks/machine.h"
 #include "cmd/cli/config_toml.h"
 #include "cmd/dev/dev_admin.h"
 #include "cmd/dev/dev_command_line.h"
@@ -22,18 +23,12 @@
 #include "core/text/escape.h"
 #include "core/text/host_port.h"
 #include "core/text/join.h"
-#include "net/socket.h"
 #include "storage/fs.h"
 
 namespace kz::cmd {
 namespace {
 
 constexpr uint16_t kToolsDefaultPort = 9092;
-
-int print_dev_error(const std::string& why) {
-  std::fprintf(stderr, "kz dev: %s\n", why.c_str());
-  return 1;
-}
 
 // `kz` is the command by which the user started this program. `endpoints` has a line for each further service.
 void print_banner(const std::string& kz, dev::DevCluster& running, const std::string& endpoints, const char* log) {
@@ -78,8 +73,7 @@ void print_banner(const std::string& kz, dev::DevCluster& running, const std::st
 bool has_port_conflict(const dev::DevOptions& options) {
   const auto in_use = [&](uint16_t first, int count) {
     for (int i = 0; first != 0 && i < count; ++i) {
-      const auto fd = net::listen_socket(options.host, static_cast<uint16_t>(first + i), 1, -1);
-      if (!fd && fd.error().code == Errc::kAddressInUse) return true;
+      if (is_port_taken(options.host, static_cast<uint16_t>(first + i))) return true;
     }
     return false;
   };
@@ -173,7 +167,7 @@ int run_dev(const Invocation& invocation, const Parsed& parsed) {
   dev::DevOptions& options = line->options;
   std::atomic<bool> failed = false, stopping = false;
   options.on_fatal = [&failed](const std::string& why) {
-    if (!failed.exchange(true)) std::fprintf(stderr, "kz dev: %s\n", why.c_str());
+    if (!failed.exchange(true)) print_dev_error(why);
     request_stop();
   };
   options.give_up = [&stopping] { return stopping || stop_requested(); };

@@ -24,11 +24,6 @@ namespace {
 
 namespace json = boost::json;
 
-int print_verb_error(const std::string& why) {
-  std::fprintf(stderr, "kz dev: %s\n", why.c_str());
-  return 1;
-}
-
 void print_servers(Output& out, Format format, const json::value& status) {
   static constexpr Column kColumns[] = {{"name"}, {"server", true}, {"broker", true}, {"id", true},
                                         {"host"}, {"port"},         {"state"},        {"role"}};
@@ -145,6 +140,11 @@ Fallible<std::string> find_running(const Parsed& parsed) {
 
 }  // namespace
 
+int print_dev_error(const std::string& why) {
+  std::fprintf(stderr, "kz dev: %s\n", why.c_str());
+  return 1;
+}
+
 std::string default_dev_directory(int brokers, int zookeepers) {
   const std::string suffix = zookeepers > 1 ? fmt::format("-{}-{}", brokers, zookeepers)
                              : brokers == 1 ? ""
@@ -160,22 +160,22 @@ std::string default_dev_directory(int brokers, int zookeepers) {
 
 int run_dev_verb(const Invocation& invocation, const Parsed& parsed) {
   if (parsed.all("topic").size() > 1)
-    return print_verb_error(invocation.verb + " takes at most one --topic; run it once for each");
+    return print_dev_error(invocation.verb + " takes at most one --topic; run it once for each");
   const auto directory = find_running(parsed);
-  if (!directory) return print_verb_error(directory.error().text());
+  if (!directory) return print_dev_error(directory.error().text());
   const VerbRequest& request =
       *std::ranges::find_if(kVerbRequests, [&](const auto& r) { return is_listed(invocation.verb, r.verbs); });
   const bool stops_all = invocation.verb == "stop" && parsed.words().empty();
   const auto response = send_dev_request(*directory, stops_all ? "stop" : request_line(request, invocation));
-  if (!response) return print_verb_error("not running in " + *directory);
-  if (!*response) return print_verb_error(response->error().text());
+  if (!response) return print_dev_error("not running in " + *directory);
+  if (!*response) return print_dev_error(response->error().text());
   Output out;
   if (stops_all) {
     out.put(**response);
   } else if (request.print != nullptr) {
     boost::system::error_code error;
     const json::value result = json::parse(**response, error);
-    if (error) return print_verb_error("the response is not valid JSON: " + error.message());
+    if (error) return print_dev_error("the response is not valid JSON: " + error.message());
     request.print(out, format_of(parsed.get("output")), result);
   }
   return finish_output(out, 0);

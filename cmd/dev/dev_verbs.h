@@ -18,4 +18,7 @@ int run_dev_verb(const Invocation& invocation, const Parsed& parsed);
 // Server side: a DevControl::Handler.
 void handle_dev_verb(dev::DevApi& api, const DevControl::Request& request);
 
+// Prints to standard error, and returns the exit status 1.
+int print_dev_error(const std::string& why);
+
 }  // namespace kz::cmd

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <cstdio>
+#include <filesystem>
 
 #include "cmd/cli/help.h"
 #include "cmd/process/wall_clock.h"
@@ -22,19 +23,14 @@ namespace {
 
 constexpr int kFirstInode = 1000;
 
-std::string absolute(const std::string& path) {
-  if (path.starts_with('/')) return path;
-  char directory[4096];
-  return ::getcwd(directory, sizeof directory) == nullptr ? path : std::string(directory) + "/" + path;
-}
-
 // Checks that the file is readable, with the messages of ZKUtil.validateFileInput.
 Fallible<void> validate_file(const std::string& path) {
+  std::error_code ignored;
+  const std::string absolute = std::filesystem::current_path(ignored) / path;
   struct stat info{};
-  if (::stat(path.c_str(), &info) != 0) return failure("File '" + absolute(path) + "' does not exist.");
-  if (::access(path.c_str(), R_OK) != 0)
-    return failure("Read permission is denied on the file '" + absolute(path) + "'");
-  if (S_ISDIR(info.st_mode)) return failure("'" + absolute(path) + "' is a directory. it must be a file.");
+  if (::stat(path.c_str(), &info) != 0) return failure("File '" + absolute + "' does not exist.");
+  if (::access(path.c_str(), R_OK) != 0) return failure("Read permission is denied on the file '" + absolute + "'");
+  if (S_ISDIR(info.st_mode)) return failure("'" + absolute + "' is a directory. it must be a file.");
   return {};
 }
 
