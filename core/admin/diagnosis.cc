@@ -193,7 +193,8 @@ void add_leftovers(const ClusterStatus& s, Findings& out) {
   std::vector<TopicPartition> displaced;
   for (const auto& [name, topic] : s.topics) {
     for (const auto& [index, p] : topic.partitions) {
-      if (awaits_preferred_election(p) && !s.reassigning.contains({name, index})) displaced.push_back({name, index});
+      if (s.reassigning.contains({name, index})) continue;
+      if (leadership_of(p) == Leadership::kAwaitsElection) displaced.push_back({name, index});
     }
   }
   if (!displaced.empty()) out.push_back(partitions_finding(Level::kWarning, "leaders_not_preferred", displaced, {}));

@@ -36,10 +36,10 @@ PartitionCounts count_unhealthy(const Topics& topics, const Reassignments& reass
   return sum;
 }
 
-bool awaits_preferred_election(const client::PartitionInfo& p) {
-  if (p.leader < 0 || p.replicas.empty()) return false;
-  const BrokerId preferred = *p.replicas.begin();
-  return p.leader != preferred && std::ranges::count(p.isr, preferred) > 0;
+Leadership leadership_of(const client::PartitionInfo& p) {
+  if (p.replicas.empty() || p.leader == *p.replicas.begin()) return Leadership::kPreferred;
+  const bool in_sync = p.leader >= 0 && std::ranges::count(p.isr, *p.replicas.begin()) > 0;
+  return in_sync ? Leadership::kAwaitsElection : Leadership::kNotElectable;
 }
 
 }  // namespace kz::admin

@@ -30,7 +30,11 @@ struct PartitionCounts {
 PartitionCounts count_unhealthy(const Topics::value_type& topic, const Reassignments& reassigning);
 PartitionCounts count_unhealthy(const Topics& topics, const Reassignments& reassigning);
 
-// Whether a preferred election would change the leader: the first replica is in sync, but another one leads.
-bool awaits_preferred_election(const client::PartitionInfo& p);
+enum class Leadership : uint8_t {
+  kPreferred,       // the first replica leads, or there is none
+  kAwaitsElection,  // the first replica is in sync, but another one leads
+  kNotElectable,    // the first replica is out of sync, or the partition is offline
+};
+Leadership leadership_of(const client::PartitionInfo& p);
 
 }  // namespace kz::admin

@@ -92,12 +92,9 @@ PreferredElectionPlan plan_preferred_elections(const ClusterSnapshot& snapshot,
   PreferredElectionPlan plan;
   for (const PartitionSnapshot& p : snapshot.partitions) {
     if (!selected.empty() && !selected.contains(p.partition)) continue;
-    if (p.replicas.empty() || p.leader == p.replicas.front()) continue;
-    if (awaits_preferred_election({.leader = p.leader, .replicas = p.replicas, .isr = p.isr})) {
-      plan.changes[p.partition] = {p.leader, p.replicas.front()};
-    } else {
-      ++plan.out_of_sync;
-    }
+    const Leadership leadership = leadership_of({.leader = p.leader, .replicas = p.replicas, .isr = p.isr});
+    if (leadership == Leadership::kAwaitsElection) plan.changes[p.partition] = {p.leader, p.replicas.front()};
+    if (leadership == Leadership::kNotElectable) ++plan.out_of_sync;
   }
   return plan;
 }

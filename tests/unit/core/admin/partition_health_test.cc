@@ -39,10 +39,10 @@ TEST_CASE("neither an offline partition nor an adding replica counts as under-re
 }
 
 TEST_CASE("a preferred election needs a first replica that is in sync") {
-  CHECK(awaits_preferred_election(judged_partition(2, {1, 2}, {2, 1})));
-  CHECK(!awaits_preferred_election(judged_partition(1, {1, 2}, {2, 1})));
-  CHECK(!awaits_preferred_election(judged_partition(2, {1, 2}, {2})));
-  CHECK(!awaits_preferred_election(judged_partition(-1, {1, 2}, {1})));
+  CHECK(leadership_of(judged_partition(2, {1, 2}, {2, 1})) == Leadership::kAwaitsElection);
+  CHECK(leadership_of(judged_partition(1, {1, 2}, {2, 1})) == Leadership::kPreferred);
+  CHECK(leadership_of(judged_partition(2, {1, 2}, {2})) == Leadership::kNotElectable);
+  CHECK(leadership_of(judged_partition(-1, {1, 2}, {1})) == Leadership::kNotElectable);
 }
 
 TEST_CASE("the response to srvr shows a quorum, its lack, or nothing") {
