@@ -58,9 +58,7 @@ std::expected<std::unique_ptr<AdminSession>, ToolError> AdminSession::open(const
   KZ_RETURN_IF_ERROR(config.check());
   auto bootstrap = config.bootstrap();
   if (!bootstrap) {
-    const ToolError error("org.apache.kafka.common.KafkaException", "Failed to create new KafkaAdminClient", "",
-                          ToolErrc::kClientCreationFailed);
-    return std::unexpected(caused_by(error, bootstrap.error()));
+    return std::unexpected(client_creation_failed("Failed to create new KafkaAdminClient", bootstrap.error()));
   }
   auto client = config.client_config(std::move(*bootstrap));
   client.controllers = controllers;

@@ -44,10 +44,8 @@ std::string plain_error(std::string_view exception, std::string_view message) {
 }
 
 std::string plain_error(const ToolError& e) {
-  if (e.code == ToolErrc::kUnreadableFile) return e.hint;
-  // The outer message only says which client could not be created.
-  const std::string cause = e.code == ToolErrc::kClientCreationFailed ? e.cause() : "";
-  return plain_error(e.exception, cause.empty() ? e.message : cause.substr(0, cause.find('\n')));
+  if (e.wrapped) return plain_error(*e.wrapped);
+  return e.code == ToolErrc::kUnreadableFile ? e.hint : plain_error(e.exception, e.message);
 }
 
 int report_plain_error(const Invocation& invocation, const ToolError& e) {

@@ -8,8 +8,8 @@
 
 namespace kz::cmd {
 
-// Returns the message without the class names that wrapping exceptions prepend to it. If the message is empty or a
-// single word, the class name is turned into words and prepended: "no such file: x".
+// Returns the message without the class names that a remote broker's exceptions prepend to it. If the message is empty
+// or a single word, the class name is turned into words and prepended: "no such file: x".
 std::string plain_error(std::string_view exception, std::string_view message);
 std::string plain_error(const ToolError& e);
 

@@ -20,6 +20,11 @@ ToolErrc tool_code(const admin::AdminError& error) {
   return error.kafka_error == kafka::ErrorCode::kInvalidConfig ? ToolErrc::kInvalidConfig : ToolErrc::kOther;
 }
 
+ToolError wrap(ToolError outer, const ToolError& cause) {
+  outer.wrapped = std::make_shared<const ToolError>(cause);
+  return caused_by(std::move(outer), cause);
+}
+
 }  // namespace
 
 std::string java_class_name(const admin::AdminError& error) {
@@ -52,11 +57,6 @@ ToolError::ToolError(const admin::AdminError& e) : ToolError(java_class_name(e),
   if (e.kafka_error == kafka::ErrorCode::kUnknownTopicOrPartition && !e.details().stall) missing = Missing::kTopic;
   if (e.kafka_error == kafka::ErrorCode::kGroupIdNotFound) missing = Missing::kGroup;
   if (e.cause) *this = caused_by(*this, *e.cause);
-}
-
-std::string ToolError::cause() const {
-  if (!trace.starts_with(kCausedBy)) return "";
-  return trace.substr(kCausedBy.size(), trace.size() - kCausedBy.size() - 1);  // without the final newline
 }
 
 ToolError illegal_argument(std::string message, std::string hint_text) {
@@ -106,7 +106,11 @@ ToolError caused_by_text(ToolError error, const std::string& cause) {
 }
 
 ToolError execution_exception(const ToolError& cause) {
-  return caused_by({"java.util.concurrent.ExecutionException", cause.to_string()}, cause);
+  return wrap({"java.util.concurrent.ExecutionException", cause.to_string()}, cause);
+}
+
+ToolError client_creation_failed(std::string message, const ToolError& cause) {
+  return wrap({"org.apache.kafka.common.KafkaException", std::move(message)}, cause);
 }
 
 int report(const ToolError& e) {

@@ -14,11 +14,10 @@ namespace kz::cmd {
 enum class ToolErrc : uint8_t {
   kOther,
   kInvalidArgument,
-  kInvalidConfig,         // a configuration key is unknown or conflicts with another
-  kClientCreationFailed,  // the cause has the actual reason
-  kUnreadableFile,        // the message is only the path, as in Java; the hint is a whole message
-  kUnknownFileType,       // the file extension does not identify a format
-  kTerse,                 // Apache's tool prints only the message, without a stack trace
+  kInvalidConfig,    // a configuration key is unknown or conflicts with another
+  kUnreadableFile,   // the message is only the path, as in Java; the hint is a whole message
+  kUnknownFileType,  // the file extension does not identify a format
+  kTerse,            // Apache's tool prints only the message, without a stack trace
 };
 
 // The kind of name that does not exist, and for which a tool can suggest a similar one.
@@ -35,6 +34,8 @@ struct ToolError {
   std::string trace;  // the stack trace without its frames: lines such as "Caused by: ...\n"
   // The failed admin operation that led to this error, or null. caused_by() and execution_exception() preserve it.
   std::shared_ptr<const admin::AdminError> admin_error;
+  // The error that this one merely wraps, or null. plain_error() shows it instead of `message`.
+  std::shared_ptr<const ToolError> wrapped;
 
   ToolError(std::string class_name, std::string text, std::string hint_text = {},
             ToolErrc error_code = ToolErrc::kOther);
@@ -47,8 +48,8 @@ struct ToolError {
   bool is_caused_by(kafka::ErrorCode error) const { return admin_error && admin_error->kafka_error == error; }
   // Like Throwable.toString().
   std::string to_string() const { return message.empty() ? exception : exception + ": " + message; }
-  // The text after the first "Caused by: " of the trace, or empty.
-  std::string cause() const;
+  // The wrapped error as text, or empty.
+  std::string cause() const { return wrapped ? wrapped->to_string() : ""; }
 };
 
 using Done = std::expected<void, ToolError>;
@@ -71,6 +72,8 @@ ToolError caused_by(ToolError error, const ToolError& cause);
 ToolError caused_by_text(ToolError error, const std::string& cause);
 // Wraps the error as Future.get() does for a failed call.
 ToolError execution_exception(const ToolError& cause);
+// Wraps the error as the constructor of a Java client does. The message only names the client.
+ToolError client_creation_failed(std::string message, const ToolError& cause);
 
 // Prints `Exception in thread "main" CLASS: MESSAGE`, the cause and the hint to stderr. Returns exit status 1.
 int report(const ToolError& e);

@@ -98,7 +98,10 @@ int run_steps(const Invocation& invocation, const Parsed& options, const std::st
   // Some of Java's messages only say that no broker was found; the authentication error is more useful.
   const auto rejection = (*session)->peer_problem().rejection;
   if (rejection) {
-    if (invocation.by_own_name()) error.message = rejection->message;
+    if (invocation.by_own_name()) {
+      error.message = rejection->message;
+      error.wrapped = nullptr;
+    }
     error.hint = rejection->remedy;
   }
   session->reset();  // so that the client logs nothing after the error

@@ -38,7 +38,8 @@ bool is_kraft_resource(int8_t type) {
 
 // Converts a DescribeConfigs error and adds a hint.
 ToolError describe_configs_error(const admin::AdminError& failure, int8_t type, const std::string& name) {
-  const ToolError cause = failure;
+  ToolError cause = failure;
+  if (failure.blank_message) cause.message.clear();
   ToolError error = execution_exception(cause);
   if (failure.kafka_error == kafka::ErrorCode::kUnknownTopicOrPartition) {
     error.hint = "there is no topic '" + name + "'; " + kListTopicsHint;

@@ -8,9 +8,7 @@ namespace kz::cmd {
 namespace {
 
 std::unexpected<ToolError> construction_failed(const char* client, const ToolError& cause) {
-  const ToolError error("org.apache.kafka.common.KafkaException", std::string("Failed to construct kafka ") + client,
-                        "", ToolErrc::kClientCreationFailed);
-  return std::unexpected(caused_by(error, cause));
+  return std::unexpected(client_creation_failed(std::string("Failed to construct kafka ") + client, cause));
 }
 
 }  // namespace
@@ -78,11 +76,10 @@ std::expected<client::ConsumerConfig, ToolError> consumer_config(const ClientCon
   for (const auto& name : c.list("partition.assignment.strategy")) {
     const auto strategy = client::strategy_from_class(name);
     if (!strategy) {
-      return std::unexpected(ToolError("org.apache.kafka.common.KafkaException",
-                                       name + " ClassNotFoundException exception occurred\nCaused by: " +
-                                           "java.lang.ClassNotFoundException: " + name,
-                                       "supported strategies: RangeAssignor, RoundRobinAssignor, StickyAssignor, "
-                                       "CooperativeStickyAssignor"));
+      const ToolError error(
+          "org.apache.kafka.common.KafkaException", name + " ClassNotFoundException exception occurred",
+          "supported strategies: RangeAssignor, RoundRobinAssignor, StickyAssignor, CooperativeStickyAssignor");
+      return std::unexpected(caused_by_text(error, "java.lang.ClassNotFoundException: " + name));
     }
     out.group.strategies.push_back(*strategy);
   }

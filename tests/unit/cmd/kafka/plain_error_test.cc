@@ -24,5 +24,12 @@ TEST_CASE("the exception class is spelled out if the message alone is unclear") 
   CHECK(plain_error(unknown + ": all in one", "") == "all in one");
 }
 
+TEST_CASE("a plain error shows the error that an exception wraps") {
+  const ToolError reason = message_only_error("no such thing");
+  CHECK(plain_error(execution_exception(reason)) == "no such thing");
+  CHECK(plain_error(client_creation_failed("Failed to construct kafka consumer", reason)) == "no such thing");
+  CHECK(plain_error(caused_by(illegal_argument("bad value"), reason)) == "bad value");
+}
+
 }  // namespace
 }  // namespace kz::cmd
