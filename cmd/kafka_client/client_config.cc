@@ -43,10 +43,6 @@ const char* config_class(ClientKind kind) {
   return "";
 }
 
-ToolError config_exception(std::string message, std::string hint = {}) {
-  return {"org.apache.kafka.common.config.ConfigException", std::move(message), std::move(hint)};
-}
-
 // The value of security.protocol is case-insensitive (KAFKA-15053).
 std::string canonical_client_value(const ClientKey& key, const std::string& value) {
   if (key.key.name != "security.protocol") return value;

@@ -6,7 +6,6 @@
 
 #include "cmd/cli/command.h"
 #include "cmd/kafka_client/error_hints.h"
-#include "core/base/check.h"
 #include "core/base/error_text.h"
 
 namespace kz::cmd {
@@ -44,13 +43,6 @@ std::string java_class_name(const admin::AdminError& error) {
 ToolError::ToolError(std::string class_name, std::string text, std::string hint_text, ToolErrc error_code)
     : code(error_code), exception(std::move(class_name)), message(std::move(text)), hint(std::move(hint_text)) {}
 
-ToolError::ToolError(ToolErrc error_code, std::string text, std::string hint_text)
-    : ToolError(kIllegalArgumentClass, std::move(text), std::move(hint_text)) {
-  KZ_ASSERT(error_code == ToolErrc::kInvalidArgument || error_code == ToolErrc::kInvalidConfig);
-  code = error_code;
-  if (code == ToolErrc::kInvalidConfig) exception = kafka::error_exception(kafka::ErrorCode::kInvalidConfig);
-}
-
 ToolError::ToolError(const admin::AdminError& e) : ToolError(java_class_name(e), e.message, error_hint(e)) {
   code = tool_code(e);
   admin_error = std::make_shared<const admin::AdminError>(e);
@@ -60,7 +52,16 @@ ToolError::ToolError(const admin::AdminError& e) : ToolError(java_class_name(e),
 }
 
 ToolError illegal_argument(std::string message, std::string hint_text) {
-  return {ToolErrc::kInvalidArgument, std::move(message), std::move(hint_text)};
+  return {kIllegalArgumentClass, std::move(message), std::move(hint_text), ToolErrc::kInvalidArgument};
+}
+
+ToolError invalid_configuration(std::string message, std::string hint_text) {
+  return {std::string(kafka::error_exception(kafka::ErrorCode::kInvalidConfig)), std::move(message),
+          std::move(hint_text), ToolErrc::kInvalidConfig};
+}
+
+ToolError config_exception(std::string message, std::string hint_text) {
+  return {"org.apache.kafka.common.config.ConfigException", std::move(message), std::move(hint_text)};
 }
 
 ToolError admin_operation(std::string message, std::string hint_text) {
@@ -79,9 +80,7 @@ ToolError unreadable_file(const std::string& path, const Error& cause, const cha
 }
 
 ToolError message_only_error(std::string message, std::string hint_text) {
-  ToolError error("", std::move(message), std::move(hint_text));
-  error.code = ToolErrc::kTerse;
-  return error;
+  return {"", std::move(message), std::move(hint_text), ToolErrc::kTerse};
 }
 
 ToolError about_missing(Missing kind, ToolError error) {

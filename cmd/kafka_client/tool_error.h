@@ -39,8 +39,6 @@ struct ToolError {
 
   ToolError(std::string class_name, std::string text, std::string hint_text = {},
             ToolErrc error_code = ToolErrc::kOther);
-  // The class name follows from the code. Only for kInvalidArgument and kInvalidConfig.
-  ToolError(ToolErrc error_code, std::string text, std::string hint_text = {});
   // Implicit, so that a tool can write `return std::unexpected(result.error())`. Adds a hint where one applies.
   ToolError(const admin::AdminError& e);  // NOLINT(google-explicit-constructor)
 
@@ -57,9 +55,11 @@ using Done = std::expected<void, ToolError>;
 // The fully qualified name of the exception that Java's admin client throws for this error.
 std::string java_class_name(const admin::AdminError& error);
 
-ToolError illegal_argument(std::string message, std::string hint_text = {});      // IllegalArgumentException
-ToolError admin_operation(std::string message, std::string hint_text = {});       // AdminOperationException
-ToolError admin_command_failed(std::string message, std::string hint_text = {});  // AdminCommandFailedException
+ToolError illegal_argument(std::string message, std::string hint_text = {});       // IllegalArgumentException
+ToolError admin_operation(std::string message, std::string hint_text = {});        // AdminOperationException
+ToolError admin_command_failed(std::string message, std::string hint_text = {});   // AdminCommandFailedException
+ToolError invalid_configuration(std::string message, std::string hint_text = {});  // InvalidConfigurationException
+ToolError config_exception(std::string message, std::string hint_text = {});       // ConfigException
 // NoSuchFileException, or `exception` if the file exists.
 ToolError unreadable_file(const std::string& path, const Error& cause, const char* exception = "java.io.IOException");
 // An error that Apache's tool prints without a class name or stack trace. Its code is kTerse.

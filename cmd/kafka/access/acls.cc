@@ -125,9 +125,9 @@ class AclSteps {
     prompt.flush();
     std::string reply;
     if (!std::getline(std::cin, reply)) {
-      return std::unexpected(ToolError(ToolErrc::kInvalidArgument,
-                                       "Standard input has no answer, so the ACLs of `" + filter.text() + "` remain",
-                                       "add --force to remove them without a question"));
+      return std::unexpected(
+          illegal_argument("Standard input has no answer, so the ACLs of `" + filter.text() + "` remain",
+                           "add --force to remove them without a question"));
     }
     return is_affirmative(reply);
   }

@@ -147,7 +147,7 @@ std::expected<std::unique_ptr<AclStore>, ToolError> acls_in_zookeeper(const Pars
   for (const char* key : {"zookeeper.set.acl", "zookeeper.ssl.client.enable"}) {
     if (!properties.contains(key)) continue;
     if (const auto value = config::parse_config(*config::find_broker_key(key), properties[key]); !value)
-      return std::unexpected(ToolError("org.apache.kafka.common.config.ConfigException", value.error().text()));
+      return std::unexpected(config_exception(value.error().text()));
   }
   ZkProperties tls;
   add_kafka_properties(properties, tls);

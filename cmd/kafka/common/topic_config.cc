@@ -11,7 +11,7 @@ Done check_topic_config(const config::ConfigMap& overrides, const config::Config
   const auto valid = config::validate_topic_config(overrides, stored);
   if (valid) return {};
   const config::ConfigProblem& problem = valid.error();
-  ToolError error(ToolErrc::kInvalidConfig, problem.message);
+  ToolError error = invalid_configuration(problem.message);
   if (problem.kind == config::ConfigProblem::Kind::kInvalidValue) {
     error.exception = "org.apache.kafka.common.config.ConfigException";
   }

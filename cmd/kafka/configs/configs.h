@@ -50,6 +50,5 @@ std::string planned_changes(const ConfigRequest& request, const std::map<std::st
 bool is_scram_mechanism(const std::string& name);
 // Whether `name` is a quota of users and client ids, such as "producer_byte_rate".
 bool is_client_quota(const std::string& name);
-ToolError invalid_configuration(std::string message);  // InvalidConfigurationException
 
 }  // namespace kz::cmd

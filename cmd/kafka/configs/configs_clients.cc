@@ -109,7 +109,7 @@ Done alter_quotas(Tool& tool, const ConfigRequest& r) {
   const auto plan = tool.session.run(admin::plan_quota_change,
                                      {quota_entity(r), values.value_or(std::map<std::string, double>()), r.remove});
   if (!plan && plan.error().code == admin::AdminErrc::kInvalidArgument) {
-    return std::unexpected(ToolError(ToolErrc::kInvalidConfig, plan.error().message, error_hint(plan.error())));
+    return std::unexpected(invalid_configuration(plan.error().message, error_hint(plan.error())));
   }
   if (!plan) return std::unexpected(execution_exception(plan.error()));
   // Apache's tool reports an invalid value only after it has checked the keys to delete.

@@ -298,6 +298,4 @@ bool is_client_quota(const std::string& name) {
          name == "controller_mutation_rate";
 }
 
-ToolError invalid_configuration(std::string message) { return {ToolErrc::kInvalidConfig, std::move(message)}; }
-
 }  // namespace kz::cmd

@@ -122,7 +122,7 @@ std::expected<int, ToolError> alter_resource_configs(Tool& tool, const ConfigReq
   const admin::ConfigChangeOptions options{type, r.name(), r.add, r.remove};
   const auto plan = tool.session.run(admin::plan_config_change, options);
   if (!plan && plan.error().code == admin::AdminErrc::kInvalidArgument) {
-    return std::unexpected(ToolError(ToolErrc::kInvalidConfig, plan.error().message, error_hint(plan.error())));
+    return std::unexpected(invalid_configuration(plan.error().message, error_hint(plan.error())));
   }
   if (!plan) return std::unexpected(describe_configs_error(plan.error(), type, r.name()));
   const std::vector<std::string> warnings = admin::data_loss_warnings(*plan);

@@ -175,7 +175,7 @@ class ZkConfigs {
         return std::unexpected(
             illegal_argument("requirement failed: Unknown Dynamic Configuration: HashSet(" + key + ")."));
       } else if (const auto number = config::parse_config({key, broker::find_quota_key(key)->type}, value); !number) {
-        return std::unexpected(ToolError("org.apache.kafka.common.config.ConfigException", number.error().text()));
+        return std::unexpected(config_exception(number.error().text()));
       }
     }
     return out;
@@ -194,7 +194,7 @@ class ZkConfigs {
     config::ConfigMap out, encoder;
     for (const auto& [key, value] : r_.add) (key.starts_with("password.encoder.") ? encoder : out)[key] = value;
     if (auto valid = config::BrokerConfigs::validate_dynamic(out, !r_.name().empty()); !valid) {
-      return std::unexpected(ToolError("org.apache.kafka.common.config.ConfigException", valid.error().text()));
+      return std::unexpected(config_exception(valid.error().text()));
     }
     for (auto& [key, value] : out) {
       if (!config::password_key(key)) continue;

@@ -278,10 +278,9 @@ class StreamsReset {
                                                         admin::ResetTarget target) {
     const std::string isolation = consumer_property(tool_.session.config(), "isolation.level", "read_uncommitted");
     if (isolation != "read_committed" && isolation != "read_uncommitted") {
-      return std::unexpected(ToolError("org.apache.kafka.common.config.ConfigException",
-                                       "Invalid value " + isolation +
-                                           " for configuration isolation.level: String must be one of: "
-                                           "read_committed, read_uncommitted"));
+      return std::unexpected(config_exception("Invalid value " + isolation +
+                                              " for configuration isolation.level: String must be one of: "
+                                              "read_committed, read_uncommitted"));
     }
     KZ_TRY(auto reset, tool_.session.run(admin::resolve_offsets, {.group = group_,
                                                                   .partitions = partitions,

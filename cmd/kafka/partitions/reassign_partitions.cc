@@ -291,9 +291,7 @@ int run_reassign(const Invocation& invocation, const Parsed& parsed) {
 }  // namespace
 
 ToolError terse_failure(std::string message, std::string hint_text) {
-  ToolError error(kTerse, std::move(message), std::move(hint_text));
-  error.code = ToolErrc::kTerse;
-  return error;
+  return {kTerse, std::move(message), std::move(hint_text), ToolErrc::kTerse};
 }
 
 ToolError reassignment_error(const admin::AdminError& error) {

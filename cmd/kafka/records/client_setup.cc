@@ -39,13 +39,11 @@ std::expected<client::ProducerConfig, ToolError> producer_config(const ClientCon
   p.buffer_memory = static_cast<size_t>(c.number("buffer.memory"));
   p.ignore_keys = c.boolean("partitioner.ignore.keys");
   p.idempotence = c.boolean("enable.idempotence");
-  const auto config_error = [](std::string message) {
-    return std::unexpected(ToolError("org.apache.kafka.common.config.ConfigException", std::move(message)));
-  };
   const int64_t delivery_timeout_min = int64_t{p.linger_ms} + p.request_timeout_ms;
   if (p.delivery_timeout_ms < delivery_timeout_min) {
     if (c.has("delivery.timeout.ms")) {
-      return config_error("delivery.timeout.ms should be equal to or larger than linger.ms + request.timeout.ms");
+      return std::unexpected(
+          config_exception("delivery.timeout.ms should be equal to or larger than linger.ms + request.timeout.ms"));
     }
     p.delivery_timeout_ms = static_cast<int32_t>(std::min<int64_t>(delivery_timeout_min, INT32_MAX));
   }
@@ -57,7 +55,7 @@ std::expected<client::ProducerConfig, ToolError> producer_config(const ClientCon
                                                    "the idempotent producer."
                                                  : nullptr;
     if (conflict != nullptr) {
-      if (c.has("enable.idempotence")) return config_error(conflict);
+      if (c.has("enable.idempotence")) return std::unexpected(config_exception(conflict));
       p.idempotence = false;
     }
   }
@@ -84,12 +82,10 @@ std::expected<client::ConsumerConfig, ToolError> consumer_config(const ClientCon
     out.group.strategies.push_back(*strategy);
   }
   if (out.group.strategies.empty()) {
-    return std::unexpected(
-        ToolError("org.apache.kafka.common.config.ConfigException", "partition.assignment.strategy is empty"));
+    return std::unexpected(config_exception("partition.assignment.strategy is empty"));
   }
   if (out.group.heartbeat_interval_ms >= out.group.session_timeout_ms) {
-    return std::unexpected(
-        ToolError("java.lang.IllegalArgumentException", "Heartbeat must be set lower than the session timeout"));
+    return std::unexpected(illegal_argument("Heartbeat must be set lower than the session timeout"));
   }
   const std::string reset = c.text("auto.offset.reset");
   out.reset = reset == "earliest" ? client::OffsetReset::kEarliest

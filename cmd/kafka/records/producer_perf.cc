@@ -252,9 +252,8 @@ int run_producer_perf(const Invocation& invocation, const Parsed& parsed) {
   const LoadPlan plan = load_plan(parsed, *config, *throughput);
   if (plan.transaction_ms > 0) {
     if (!setup->producer.idempotence) {
-      return report(invocation, {"org.apache.kafka.common.config.ConfigException",
-                                 "Cannot set a transactional.id without also enabling idempotence.",
-                                 "transactions need acks=all, retries and enable.idempotence=true"});
+      return report(invocation, config_exception("Cannot set a transactional.id without also enabling idempotence.",
+                                                 "transactions need acks=all, retries and enable.idempotence=true"));
     }
     setup->producer.transactional_id = parsed.get("transactional-id");
   }

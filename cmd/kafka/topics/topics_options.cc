@@ -244,8 +244,7 @@ std::expected<TopicOptions, ToolError> read_topic_options(const Parsed& p, Outpu
   for (const std::string& name : p.all("delete-config")) {
     o.delete_configs.emplace_back(trim(name));
     if (config::find_topic_key(o.delete_configs.back()) == nullptr) {
-      return std::unexpected(
-          ToolError(ToolErrc::kInvalidConfig, "Unknown topic config name: " + o.delete_configs.back()));
+      return std::unexpected(invalid_configuration("Unknown topic config name: " + o.delete_configs.back()));
     }
   }
   o.if_exists = p.has("if-exists");
