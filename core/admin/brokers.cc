@@ -1,7 +1,6 @@
 #include "core/admin/brokers.h"
 
 #include <algorithm>
-#include <boost/json.hpp>
 #include <map>
 #include <utility>
 
@@ -9,7 +8,6 @@
 #include "core/kafka/kraft/unregister_broker.h"
 #include "core/kafka/message/api_versions.h"
 #include "core/kafka/message/describe_cluster.h"
-#include "core/kafka/releases.h"
 
 namespace kz::admin {
 namespace {
@@ -33,13 +31,6 @@ Task<AdminResult<std::vector<NodeEndpoint>>> list_endpoints(Client& client, List
   }
   std::ranges::sort(out, {}, &NodeEndpoint::id);
   co_return std::move(out);
-}
-
-void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const EndpointRow& row) {
-  const NodeEndpoint& e = row.endpoint;
-  json = boost::json::object{{row.type(), e.id},     {"host", e.host},
-                             {"port", e.port},       {"rack", boost::json::value_from(e.rack)},
-                             {"state", row.state()}, {"endpoint_type", row.type()}};
 }
 
 Task<AdminResult<void>> unregister_broker(Client& client, BrokerId id) {
@@ -73,17 +64,6 @@ Task<AdminResult<std::vector<BrokerApis>>> describe_api_versions(Client& client)
     }
   }
   co_return std::move(out);
-}
-
-void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const ApiVersionRow& row) {
-  const kafka::ApiReleases* named = kafka::find_api_in(kafka::k44, row.api.key);
-  if (named == nullptr) named = kafka::find_api_in(kafka::k34, row.api.key);  // APIs that Kafka 4.0 removed
-  json = boost::json::object{{"broker", row.broker},
-                             {"api_key", row.api.key},
-                             {"api", named != nullptr ? boost::json::value(named->latest_name) : boost::json::value()},
-                             {"min_version", row.api.min_version},
-                             {"max_version", row.api.max_version},
-                             {"error", nullptr}};
 }
 
 }  // namespace kz::admin

@@ -1,6 +1,5 @@
 // Admin operations on individual brokers: their endpoints, their API versions and their registration.
 #pragma once
-#include <boost/json/value_from.hpp>
 #include <cstdint>
 #include <optional>
 #include <span>
@@ -27,17 +26,6 @@ struct ListEndpointsOptions {
 // Returns the brokers, sorted by id. For a client of KRaft controllers, returns the controllers.
 Task<AdminResult<std::vector<NodeEndpoint>>> list_endpoints(Client& client, ListEndpointsOptions options);
 
-// A view of one endpoint together with the role of its node.
-struct EndpointRow {
-  const NodeEndpoint& endpoint;
-  bool is_controller = false;
-
-  const char* state() const { return endpoint.fenced ? "fenced" : "unfenced"; }
-  const char* type() const { return is_controller ? "controller" : "broker"; }
-};
-// {"broker" or "controller", "host", "port", "rack", "state", "endpoint_type"}
-void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const EndpointRow& row);
-
 // Removes a decommissioned broker's registration from a KRaft cluster. Fails with kUnsupportedApi in ZooKeeper mode.
 Task<AdminResult<void>> unregister_broker(Client& client, BrokerId id);
 
@@ -54,14 +42,5 @@ struct BrokerApis {
 };
 // Queries all brokers concurrently. Fails as a whole only if the broker list cannot be fetched.
 Task<AdminResult<std::vector<BrokerApis>>> describe_api_versions(Client& client);
-
-// A view of one API of a broker.
-struct ApiVersionRow {
-  BrokerId broker;
-  const SupportedApi& api;
-};
-// {"broker", "api_key", "api", "min_version", "max_version", "error"}. "api" is null for an unknown key. "error" is
-// always null; callers set it in the row that they add for an unreachable broker.
-void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const ApiVersionRow& row);
 
 }  // namespace kz::admin

@@ -284,12 +284,4 @@ Task<AdminResult<void>> apply_config_change(Client& client, ConfigChangePlan pla
   return send_config_change(client, std::move(plan), false);
 }
 
-void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const ClientMetricsRow& row) {
-  json = boost::json::object{{"name", row.name}, {"key", row.key}, {"value", row.value}};
-}
-
-void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const ConfigResourceRow& row) {
-  json.emplace_object()["name"] = row.name;
-}
-
 }  // namespace kz::admin

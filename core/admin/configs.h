@@ -68,22 +68,6 @@ bool is_dynamic_config(int8_t resource_type, const std::string& resource_name, c
 // require ListConfigResources v1 (KIP-1142).
 Task<AdminResult<std::vector<std::string>>> list_config_resources(Client& client, int8_t resource_type);
 
-// A view of one result of list_config_resources().
-struct ConfigResourceRow {
-  const std::string& name;
-};
-// {"name"}
-void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const ConfigResourceRow& row);
-
-// A view of one setting of a client metrics subscription.
-struct ClientMetricsRow {
-  const std::string& name;
-  const std::string& key;
-  const std::string& value;
-};
-// {"name", "key", "value"}
-void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const ClientMetricsRow& row);
-
 // ---- Changes ----
 
 // Pairs of key and new value. nullopt deletes the key, which restores its default.

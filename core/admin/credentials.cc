@@ -3,7 +3,6 @@
 #include <boost/json.hpp>
 #include <utility>
 
-#include "core/bytes/base64.h"
 #include "core/kafka/message/alter_user_scram_credentials.h"
 #include "core/kafka/message/create_delegation_token.h"
 #include "core/kafka/message/describe_delegation_token.h"
@@ -130,24 +129,6 @@ Task<AdminResult<int64_t>> renew_delegation_token(Client& client, TokenExpiryOpt
 Task<AdminResult<int64_t>> expire_delegation_token(Client& client, TokenExpiryOptions options) {
   return change_token_expiry<kafka::ExpireDelegationTokenRequest, kafka::ExpireDelegationTokenResponse>(
       client, "expireDelegationToken", std::move(options));
-}
-
-void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const TokenRow& row) {
-  const DelegationToken& t = row.token;
-  boost::json::array renewers;
-  for (const TokenPrincipal& renewer : t.renewers) renewers.emplace_back(renewer.text());
-  json = boost::json::object{{"token_id", t.id},
-                             {"hmac", to_base64(t.hmac)},
-                             {"owner", t.owner.text()},
-                             {"requester", t.requester.text()},
-                             {"renewers", std::move(renewers)},
-                             {"issued", row.format_time(t.issue_ms)},
-                             {"expires", row.format_time(t.expiry_ms)},
-                             {"max_date", row.format_time(t.max_ms)}};
-}
-
-void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const TokenExpiryRow& row) {
-  json.emplace_object()["expires"] = row.format_time(row.expiry_ms);
 }
 
 }  // namespace kz::admin

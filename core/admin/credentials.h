@@ -65,17 +65,6 @@ struct DelegationToken {
   int64_t issue_ms = 0, expiry_ms = 0, max_ms = 0;
 };
 
-// Formats milliseconds since the epoch. The caller supplies it, because the result depends on the time zone.
-using TimeFormatter = std::string (*)(int64_t ms_since_epoch);
-
-// A view of one token.
-struct TokenRow {
-  const DelegationToken& token;
-  TimeFormatter format_time;
-};
-// {"token_id", "hmac", "owner", "requester", "renewers", "issued", "expires", "max_date"}; the HMAC is in base64.
-void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const TokenRow& row);
-
 struct CreateTokenOptions {
   std::optional<TokenPrincipal> owner{};  // nullopt: the authenticated user. Another owner requires Kafka 3.3.
   std::vector<TokenPrincipal> renewers{};
@@ -95,13 +84,5 @@ struct TokenExpiryOptions {
 Task<AdminResult<int64_t>> renew_delegation_token(Client& client, TokenExpiryOptions options);
 // Returns the new expiry time. A negative period expires the token immediately.
 Task<AdminResult<int64_t>> expire_delegation_token(Client& client, TokenExpiryOptions options);
-
-// The result of renewing or expiring a token.
-struct TokenExpiryRow {
-  int64_t expiry_ms;
-  TimeFormatter format_time;
-};
-// {"expires"}
-void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const TokenExpiryRow& row);
 
 }  // namespace kz::admin

@@ -1,7 +1,6 @@
 #include "core/admin/features.h"
 
 #include <algorithm>
-#include <boost/json.hpp>
 
 #include "core/kafka/message/api_versions.h"
 #include "core/kafka/message/update_features.h"
@@ -137,14 +136,6 @@ Task<std::map<std::string, AdminError>> update_features(Client& client, UpdateFe
     if (result.error_code != ErrorCode::kNone) errors[result.feature] = error_of(result).error();
   }
   co_return std::move(errors);
-}
-
-void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const FeatureDescription& feature) {
-  json = boost::json::object{{"feature", feature.name},
-                             {"min_version", feature_level_text(feature.name, feature.min_version)},
-                             {"max_version", feature_level_text(feature.name, feature.max_version)},
-                             {"finalized", feature_level_text(feature.name, feature.finalized)},
-                             {"epoch", feature.epoch}};
 }
 
 }  // namespace kz::admin

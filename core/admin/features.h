@@ -1,7 +1,6 @@
 // Admin operations on the feature levels of a cluster (KIP-584, KIP-778), and the levels of each Kafka release.
 // Source: MetadataVersion.java and Feature.java @ 4.4.0; the first six metadata versions are from 3.4.0.
 #pragma once
-#include <boost/json/value_from.hpp>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -40,8 +39,6 @@ struct FeatureDescription {
   int16_t finalized = 0;      // the level in effect; 0 if the feature is disabled
   int64_t epoch = -1;         // of the finalized levels; -1 if unknown
 };
-// {"feature", "min_version", "max_version", "finalized", "epoch"}; levels are formatted by feature_level_text().
-void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const FeatureDescription& feature);
 // Returns the features that the selected broker supports, sorted by name.
 Task<AdminResult<std::vector<FeatureDescription>>> describe_features(Client& client, Route route);
 

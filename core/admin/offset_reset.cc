@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <boost/json.hpp>
 #include <set>
 #include <utility>
 
@@ -249,14 +248,6 @@ Task<ByGroup<void>> apply_offset_reset(Client& client, OffsetsByGroup offsets) {
     if (!committed) break;
   }
   co_return std::move(results);
-}
-
-void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const NewOffsetRow& row) {
-  json = boost::json::object{{"group", row.group},
-                             {"topic", row.partition.topic},
-                             {"partition", row.partition.partition},
-                             {"old_offset", boost::json::value_from(row.old_offset)},
-                             {"new_offset", row.offset}};
 }
 
 }  // namespace kz::admin

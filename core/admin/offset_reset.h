@@ -2,7 +2,6 @@
 // changing anything, and apply_offset_reset() commits them.
 // Source: ConsumerGroupCommand.scala and StreamsResetter.java @ 3.4.0.
 #pragma once
-#include <boost/json/value_from.hpp>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -90,15 +89,5 @@ Task<AdminResult<void>> verify_offset_reset(Client& client, GroupResets plan);
 // Commits the offsets in order of the group ids, skipping groups without offsets. Stops at the first error, which is
 // then the last entry of the result. Earlier groups are not rolled back.
 Task<ByGroup<void>> apply_offset_reset(Client& client, OffsetsByGroup offsets);
-
-// A view of one planned offset.
-struct NewOffsetRow {
-  const std::string& group;
-  const TopicPartition& partition;
-  std::optional<int64_t> old_offset;
-  int64_t offset;
-};
-// {"group", "topic", "partition", "old_offset", "new_offset"}
-void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const NewOffsetRow& row);
 
 }  // namespace kz::admin

@@ -1,7 +1,6 @@
 #include "core/admin/quorum.h"
 
 #include <algorithm>
-#include <boost/json.hpp>
 #include <utility>
 
 #include "core/kafka/kraft/describe_quorum.h"
@@ -92,26 +91,6 @@ Task<AdminResult<void>> remove_voter(Client& client, VoterChange voter) {
 Task<AdminResult<void>> unregister_controller(Client& client, BrokerId id) {
   return send_quorum_change<kafka::UnregisterControllerResponse>(client, "unregisterController",
                                                                  kafka::UnregisterControllerRequest{id});
-}
-
-void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const QuorumReplica& replica) {
-  json = boost::json::object{{"node", replica.id},
-                             {"log_end_offset", replica.log_end_offset},
-                             {"lag", replica.lag},
-                             {"last_fetch_timestamp", replica.last_fetch_timestamp},
-                             {"last_caught_up_timestamp", replica.last_caught_up_timestamp},
-                             {"status", replica.status}};
-}
-
-void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const QuorumStatusRow& row) {
-  json = boost::json::object{{"cluster_id", row.cluster_id},
-                             {"leader", row.quorum.leader},
-                             {"leader_epoch", row.quorum.leader_epoch},
-                             {"high_watermark", row.quorum.high_watermark},
-                             {"max_follower_lag", row.quorum.max_follower_lag},
-                             {"max_follower_lag_ms", row.quorum.max_follower_lag_ms},
-                             {"voters", boost::json::value_from(row.quorum.voters)},
-                             {"observers", boost::json::value_from(row.quorum.observers)}};
 }
 
 }  // namespace kz::admin

@@ -1,7 +1,6 @@
 // Admin operations on the controller quorum of a KRaft cluster: describe it (KIP-836) and change its voters (KIP-853).
 // On a cluster in ZooKeeper mode, they fail with kUnsupportedApi.
 #pragma once
-#include <boost/json/value_from.hpp>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -24,8 +23,6 @@ struct QuorumReplica {
   kafka::Uuid directory_id{};
   std::vector<std::string> endpoints{};  // such as "CONTROLLER://host:9093"
 };
-// {"node", "log_end_offset", "lag", "last_fetch_timestamp", "last_caught_up_timestamp", "status"}
-void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const QuorumReplica& replica);
 
 struct QuorumDescription {
   BrokerId leader = -1;
@@ -40,15 +37,6 @@ struct QuorumDescription {
 };
 // Fails with kIllegalState if the quorum has no leader.
 Task<AdminResult<QuorumDescription>> describe_quorum(Client& client);
-
-// A view of a quorum together with the id of its cluster.
-struct QuorumStatusRow {
-  const std::string& cluster_id;
-  const QuorumDescription& quorum;
-};
-// {"cluster_id", "leader", "leader_epoch", "high_watermark", "max_follower_lag", "max_follower_lag_ms", "voters",
-// "observers"}
-void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const QuorumStatusRow& row);
 
 struct VoterChange {
   std::string cluster_id;  // from describe_cluster(); the leader rejects a request for another cluster

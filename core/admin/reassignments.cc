@@ -267,12 +267,4 @@ Task<AdminResult<Elections>> elect_leaders(Client& client, ElectLeadersOptions o
   co_return std::move(out);
 }
 
-void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const ElectionRow& row) {
-  const char* result = row.failed() ? "failed" : row.error ? "not needed" : "elected";
-  json = boost::json::object{{"topic", row.partition.topic},
-                             {"partition", row.partition.partition},
-                             {"result", result},
-                             {"error", row.failed() ? boost::json::value(row.error_text) : boost::json::value()}};
-}
-
 }  // namespace kz::admin

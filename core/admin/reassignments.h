@@ -107,16 +107,9 @@ struct ElectLeadersOptions {
 };
 // For each partition, nullopt if a leader was elected, or else the error. ELECTION_NOT_NEEDED is not a failure.
 using Elections = std::map<TopicPartition, std::optional<AdminError>>;
+inline bool election_failed(const std::optional<AdminError>& error) {
+  return error && error->kafka_error != kafka::ErrorCode::kElectionNotNeeded;
+}
 Task<AdminResult<Elections>> elect_leaders(Client& client, ElectLeadersOptions options);
-
-// A view of the election result for one partition.
-struct ElectionRow {
-  const TopicPartition& partition;
-  const std::optional<AdminError>& error;
-  std::string error_text;  // the error as the front end words it; ignored unless failed()
-  bool failed() const { return error && error->kafka_error != kafka::ErrorCode::kElectionNotNeeded; }
-};
-// {"topic", "partition", "result", "error"}; the result is "elected", "not needed" or "failed".
-void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const ElectionRow& row);
 
 }  // namespace kz::admin

@@ -1,7 +1,6 @@
 #include "core/admin/records.h"
 
 #include <algorithm>
-#include <boost/json.hpp>
 #include <functional>
 #include <utility>
 
@@ -78,13 +77,6 @@ Task<TopicOffsets> list_topic_offsets(Client& client, ListOffsetsOptions options
   co_return std::move(results);
 }
 
-void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const OffsetRow& row) {
-  const int64_t offset = row.result.offset;
-  json = boost::json::object{{"topic", row.topic},
-                             {"partition", row.result.partition},
-                             {"offset", offset < 0 ? boost::json::value() : boost::json::value(offset)}};
-}
-
 std::string compacted_topic_text(const std::string& topic) {
   return "Topic " + topic +
          " is compacted, so its records cannot be deleted by offset; delete a key with a tombstone, or set "
@@ -132,14 +124,6 @@ Task<ByPartition<int64_t>> delete_records(Client& client, DeleteRecordsOffsets o
   };
   return send_to_leaders<int64_t, kafka::DeleteRecordsRequest, kafka::DeleteRecordsResponse>(
       "deleteRecords", 0, LeaderSearch(client, std::move(partitions), {}), std::move(add), read);
-}
-
-void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const DeletedRecordsRow& row) {
-  using boost::json::value;
-  json = boost::json::object{{"topic", row.partition.topic},
-                             {"partition", row.partition.partition},
-                             {"low_watermark", row.low_watermark ? value(*row.low_watermark) : value()},
-                             {"error", row.low_watermark ? value() : value(row.error_text)}};
 }
 
 }  // namespace kz::admin

@@ -1,6 +1,5 @@
 // Admin operations on the records in partitions: looking up offsets.
 #pragma once
-#include <boost/json/value_from.hpp>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -44,14 +43,6 @@ using TopicOffsets = std::map<std::string, std::vector<PartitionOffset>>;  // ea
 // Like list_offsets(), with a result that is compact enough for all partitions of a large cluster.
 Task<TopicOffsets> list_topic_offsets(Client& client, ListOffsetsOptions options);
 
-// A view of one successful lookup.
-struct OffsetRow {
-  const std::string& topic;
-  const PartitionOffset& result;
-};
-// {"topic", "partition", "offset"}; the offset is null if no record matches.
-void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const OffsetRow& row);
-
 // For each partition, the offset before which records are deleted. -1 means the high watermark.
 using DeleteRecordsOffsets = std::map<TopicPartition, int64_t>;
 // The reason for which a broker rejects a deletion with POLICY_VIOLATION, and the remedy.
@@ -61,14 +52,5 @@ std::string compacted_topic_text(const std::string& topic);
 Task<AdminResult<void>> validate_delete_records(Client& client, DeleteRecordsOffsets offsets);
 // Advances the log start offsets (KIP-107). Returns the new low watermark or an error for each partition.
 Task<ByPartition<int64_t>> delete_records(Client& client, DeleteRecordsOffsets offsets);
-
-// A view of the result of delete_records() for one partition.
-struct DeletedRecordsRow {
-  const TopicPartition& partition;
-  const AdminResult<int64_t>& low_watermark;
-  std::string error_text;  // the error as the front end words it; ignored on success
-};
-// {"topic", "partition", "low_watermark", "error"}; one of the last two is null.
-void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const DeletedRecordsRow& row);
 
 }  // namespace kz::admin

@@ -78,11 +78,7 @@ Fallible<void> check_token_usage(const Parsed& p) {
   return rules.result();
 }
 
-std::string java_list(const std::vector<TokenPrincipal>& principals) {
-  std::vector<std::string> names;
-  for (const auto& p : principals) names.push_back(p.text());
-  return "[" + join(names, ", ") + "]";
-}
+std::string java_list(const std::vector<TokenPrincipal>& principals) { return "[" + join(principals, ", ") + "]"; }
 
 std::expected<std::vector<TokenPrincipal>, ToolError> token_principals(const Parsed& p, const char* option) {
   std::vector<TokenPrincipal> out;
@@ -126,7 +122,12 @@ void print_tokens(Tool& tool, const std::vector<admin::DelegationToken>& tokens)
         {"token_id"}, {.key = "hmac", .wide = true}, {"owner"}, {"requester"}, {"renewers"}, {"issued"}, {"expires"},
         {"max_date"}};
     Rows rows(tool.format, kColumns);
-    for (const auto& t : tokens) rows.add_object(admin::TokenRow{t, token_date});
+    for (const auto& t : tokens) {
+      std::vector<std::string> renewers;
+      for (const TokenPrincipal& renewer : t.renewers) renewers.push_back(renewer.text());
+      rows.add(t.id, to_base64(t.hmac), t.owner.text(), t.requester.text(), renewers, token_date(t.issue_ms),
+               token_date(t.expiry_ms), token_date(t.max_ms));
+    }
     return rows.print(tool.out);
   }
   const auto row = [&](const std::vector<std::string>& cells) {
@@ -177,7 +178,7 @@ std::expected<int, ToolError> change_expiry(Tool& tool, decltype(&admin::renew_d
   } else {
     static constexpr Column kColumns[] = {{"expires"}};
     Rows rows(tool.format, kColumns);
-    rows.add_object(admin::TokenExpiryRow{expiry_ms, token_date});
+    rows.add(token_date(expiry_ms));
     rows.print(tool.out);
   }
   return 0;

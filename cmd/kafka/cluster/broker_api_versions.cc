@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 
 #include "cmd/cli/command_line.h"
 #include "cmd/kafka/common/option_rules.h"
@@ -16,6 +17,12 @@ constexpr Option kBrokerApiVersionsOptions[] = {kBootstrapServerOption, kCommand
 
 std::string range_text(int16_t min, int16_t max) {
   return min == max ? std::to_string(min) : std::to_string(min) + " to " + std::to_string(max);
+}
+
+std::optional<std::string> api_name(int16_t key) {
+  const kafka::ApiReleases* named = kafka::find_api_in(kafka::k44, key);
+  if (named == nullptr) named = kafka::find_api_in(kafka::k34, key);  // APIs that Kafka 4.0 removed
+  return named != nullptr ? std::optional<std::string>(named->latest_name) : std::nullopt;
 }
 
 // Formats "Produce(0): 0 to 9 [usable: 9]", as the client of `release` does.
@@ -69,10 +76,10 @@ std::expected<int, ToolError> show_api_versions(Tool& tool, kafka::Release relea
       if (release == kafka::k44) name.insert(name.size() - 1, " isFenced: false");
       tool.out.line(name + " -> " + (apis ? api_versions_text(*apis, release) : "ERROR: " + error));
     } else if (apis) {
-      for (const auto& api : *apis) rows.add_object(admin::ApiVersionRow{node.id, api});
+      for (const auto& api : *apis)
+        rows.add(node.id, api.key, api_name(api.key), api.min_version, api.max_version, nullptr);
     } else {
-      const boost::json::value none;
-      rows.add(node.id, none, none, none, none, error);
+      rows.add(node.id, nullptr, nullptr, nullptr, nullptr, error);
     }
   }
   if (tool.format != Format::kClassic) rows.print(tool.out);

@@ -136,11 +136,12 @@ std::expected<int, ToolError> show_endpoints(Tool& tool) {
   }
   KZ_TRY(const auto endpoints,
          or_execution_exception(tool.session.run(admin::list_endpoints, {.include_fenced = include_fenced})));
+  const char* role = controllers ? "controller" : "broker";
+  const auto state_of = [](const admin::NodeEndpoint& e) { return e.fenced ? "fenced" : "unfenced"; };
   if (tool.format != Format::kClassic) {
-    const Column columns[] = {
-        {controllers ? "controller" : "broker"}, {"host"}, {"port"}, {"rack"}, {"state"}, {"endpoint_type"}};
+    const Column columns[] = {{role}, {"host"}, {"port"}, {"rack"}, {"state"}, {"endpoint_type"}};
     Rows rows(tool.format, columns);
-    for (const auto& e : endpoints) rows.add_object(admin::EndpointRow{e, controllers});
+    for (const auto& e : endpoints) rows.add(e.id, e.host, e.port, e.rack, state_of(e), role);
     rows.print(tool.out);
     return 0;
   }
@@ -157,10 +158,7 @@ std::expected<int, ToolError> show_endpoints(Tool& tool) {
     tool.out.line(text + fmt::format("{:<15}", type));
   };
   line("ID", "HOST", "PORT", "RACK", "STATE", "ENDPOINT_TYPE");
-  for (const auto& e : endpoints) {
-    const admin::EndpointRow row{e, controllers};
-    line(e.id, e.host, e.port, e.rack.value_or("null"), row.state(), row.type());
-  }
+  for (const auto& e : endpoints) line(e.id, e.host, e.port, e.rack.value_or("null"), state_of(e), role);
   return 0;
 }
 
@@ -242,7 +240,8 @@ std::expected<int, ToolError> show_quorum_status(Tool& tool, const admin::Quorum
                                           {"high_watermark"}, {"max_follower_lag"}, {"max_follower_lag_ms"},
                                           {"voters"},         {"observers"}};
     Rows rows(tool.format, kColumns);
-    rows.add_object(admin::QuorumStatusRow{cluster.id, quorum});
+    rows.add(cluster.id, quorum.leader, quorum.leader_epoch, quorum.high_watermark, quorum.max_follower_lag,
+             quorum.max_follower_lag_ms, quorum.voters, quorum.observers);
     rows.print(tool.out);
     return 0;
   }
@@ -273,7 +272,7 @@ std::expected<int, ToolError> show_quorum_replication(Tool& tool, const admin::Q
     if (human_readable) {
       rows.add(r.id, r.log_end_offset, r.lag, fetched, caught_up, r.status);
     } else {
-      rows.add_object(r);
+      rows.add(r.id, r.log_end_offset, r.lag, r.last_fetch_timestamp, r.last_caught_up_timestamp, r.status);
     }
     table.push_back({std::to_string(r.id), r.directory_id.to_string(), std::to_string(r.log_end_offset),
                      std::to_string(r.lag), fetched, caught_up, r.status});

@@ -111,7 +111,10 @@ std::expected<int, ToolError> show_features(Tool& tool) {
   if (tool.format != Format::kClassic) {
     static constexpr Column kColumns[] = {{"feature"}, {"min_version"}, {"max_version"}, {"finalized"}, {"epoch"}};
     Rows rows(tool.format, kColumns);
-    for (const auto& f : features) rows.add_object(f);
+    for (const auto& f : features) {
+      rows.add(f.name, feature_level_text(f.name, f.min_version), feature_level_text(f.name, f.max_version),
+               feature_level_text(f.name, f.finalized), f.epoch);
+    }
     rows.print(tool.out);
     return 0;
   }

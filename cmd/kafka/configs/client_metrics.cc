@@ -82,7 +82,7 @@ std::expected<int, ToolError> describe_metrics(Tool& tool) {
       if (tool.format == Format::kClassic) {
         tool.out.line("  " + key + "=" + value);
       } else {
-        rows.add_object(admin::ClientMetricsRow{name, key, value});
+        rows.add(name, key, value);
       }
     }
   }
@@ -98,7 +98,7 @@ std::expected<int, ToolError> list_metrics(Tool& tool) {
   }
   static constexpr Column kColumns[] = {{"name"}};
   Rows rows(tool.format, kColumns);
-  for (const auto& name : names) rows.add_object(admin::ConfigResourceRow{name});
+  for (const auto& name : names) rows.add(name);
   rows.print(tool.out);
   return 0;
 }

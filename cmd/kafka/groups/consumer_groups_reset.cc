@@ -202,7 +202,7 @@ void print_reset_rows(Output& out, Format format, const admin::GroupResets& plan
   Rows rows(format, kColumns);
   for (const auto& [group, reset] : plan) {
     for (const auto& [tp, offset] : reset.offsets)
-      rows.add_object(admin::NewOffsetRow{group, tp, reset.old_offset(tp), offset});
+      rows.add(group, tp.topic, tp.partition, reset.old_offset(tp), offset);
   }
   rows.print(out);
 }

@@ -58,8 +58,10 @@ std::expected<int, ToolError> delete_records_steps(Tool& tool) {
     if (classic) {
       tool.out.line("partition: " + tp.text() +
                     (low ? "\tlow_watermark: " + std::to_string(*low) : "\terror: " + error));
+    } else if (low) {
+      rows.add(tp.topic, tp.partition, *low, nullptr);
     } else {
-      rows.add_object(admin::DeletedRecordsRow{tp, low, error});
+      rows.add(tp.topic, tp.partition, nullptr, error);
     }
   }
   if (!classic) rows.print(tool.out);

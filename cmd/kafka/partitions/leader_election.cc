@@ -131,9 +131,12 @@ std::expected<int, ToolError> report_elections(Tool& tool, const Elections& elec
     Rows rows(tool.format, kColumns);
     bool failed = false;
     for (const auto& [tp, error] : elections) {
-      const admin::ElectionRow row{tp, error, error ? ToolError(*error).to_string() : ""};
-      failed = failed || row.failed();
-      rows.add_object(row);
+      if (admin::election_failed(error)) {
+        failed = true;
+        rows.add(tp.topic, tp.partition, "failed", ToolError(*error).to_string());
+      } else {
+        rows.add(tp.topic, tp.partition, error ? "not needed" : "elected", nullptr);
+      }
     }
     rows.print(tool.out);
     return failed ? 1 : 0;

@@ -132,7 +132,7 @@ class ReplicaVerificationTool {
     static constexpr Column kColumns[] = {{"topic"}, {"partition"}, {"offset"}, {"lag"}, {"problems"}};
     Rows rows(tool_.format, kColumns);
     for (auto& [tp, partition] : state_.partitions) {
-      rows.add_object(admin::VerifiedPartitionRow{tp, partition});
+      rows.add(tp.topic, tp.partition, partition.next, partition.lag, partition.problems);
       partition.problems.clear();
     }
     rows.print(tool_.out);

@@ -135,7 +135,7 @@ std::expected<int, ToolError> get_offsets(Tool& tool) {
                      p.partition, java_class_name(*p.error).c_str(), offset_failure_text(p, query.time).c_str());
         ++failed;
       } else if (tool.format != Format::kClassic) {
-        rows.add_object(admin::OffsetRow{topic, p});
+        rows.add(topic, p.partition, p.offset < 0 ? std::nullopt : std::optional(p.offset));
       } else if (p.offset >= 0) {
         tool.out.line(topic + ":" + std::to_string(p.partition) + ":" + std::to_string(p.offset));
       }

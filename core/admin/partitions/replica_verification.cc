@@ -1,7 +1,6 @@
 #include "core/admin/partitions/replica_verification.h"
 
 #include <algorithm>
-#include <boost/json.hpp>
 #include <utility>
 
 #include "core/admin/cluster.h"
@@ -114,14 +113,6 @@ ReplicaComparison compare_replicas(const TopicPartition& tp, Offset from,
   }
   out.lag = end - out.next;
   return out;
-}
-
-void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const VerifiedPartitionRow& row) {
-  json = boost::json::object{{"topic", row.partition.topic},
-                             {"partition", row.partition.partition},
-                             {"offset", row.state.next},
-                             {"lag", boost::json::value_from(row.state.lag)},
-                             {"problems", boost::json::value_from(row.state.problems)}};
 }
 
 Task<AdminResult<ReplicaVerification>> start_replica_verification(Client& client, StartVerificationOptions options) {

@@ -1,7 +1,6 @@
 // Checks that all replicas of a partition hold the same records, by fetching from each replica and comparing the
 // offsets and checksums of the batches. Source: ReplicaVerificationTool.scala @ 3.4.0.
 #pragma once
-#include <boost/json/value_from.hpp>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -37,13 +36,6 @@ struct VerifiedPartition {
   std::optional<int64_t> lag;         // nullopt if no replica responded or the replicas cannot be compared
   std::vector<std::string> problems;  // accumulate until the caller clears them
 };
-// A view of the progress in one partition.
-struct VerifiedPartitionRow {
-  const TopicPartition& partition;
-  const VerifiedPartition& state;
-};
-// {"topic", "partition", "offset", "lag", "problems"}
-void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const VerifiedPartitionRow& row);
 
 // The state of a verification between its rounds.
 struct ReplicaVerification {

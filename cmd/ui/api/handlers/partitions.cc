@@ -237,7 +237,7 @@ Response elect_leaders(Call& call) {
   KZ_CO_TRY(const auto elections, co_await admin::elect_leaders(call.client(), std::move(options)));
   admin::RejectedPartitions rejected;
   for (const auto& entry : elections) {
-    if (admin::ElectionRow{entry.first, entry.second, ""}.failed()) rejected.emplace(entry.first, *entry.second);
+    if (admin::election_failed(entry.second)) rejected.emplace(entry.first, *entry.second);
   }
   KZ_CO_RETURN_IF_ERROR(first_rejection(rejected, listed.size()));
   co_return call.change_result();
