@@ -2,6 +2,7 @@
 #pragma once
 #include <functional>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -31,6 +32,14 @@ struct CommandContext {
   bool strict() const;
   // Prints an informational line. With --output it goes to standard error, to keep standard output machine-readable.
   void print_notice(std::string_view line);
+  // Prints one row for each result in the format of --output (see Rows::add_object). Returns exit status 0.
+  template <class Results>
+  int print_results(std::span<const Column> columns, const Results& results) {
+    Rows rows(format, columns);
+    for (const auto& result : results) rows.add_object(result);
+    rows.print(out);
+    return 0;
+  }
 };
 
 // Whether a person can read and answer a question.

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <span>
 
 #include "cmd/cli/command_line.h"
 #include "cmd/kafka/cluster/broker_api_versions.h"
@@ -116,9 +117,7 @@ std::expected<int, ToolError> show_cluster_id(Tool& tool) {
   KZ_TRY(const auto cluster, or_execution_exception(tool.session.run(admin::describe_cluster)));
   if (tool.format != Format::kClassic) {
     static constexpr Column kColumns[] = {{"cluster_id"}, {"controller"}, {"brokers"}};
-    Rows rows(tool.format, kColumns);
-    rows.add_object(cluster);
-    rows.print(tool.out);
+    tool.print_results(kColumns, std::span(&cluster, 1));
   } else if (cluster.id.empty()) {
     tool.out.line("No cluster ID found. The Kafka version is probably too old.");
   } else {

@@ -82,10 +82,7 @@ std::expected<int, ToolError> list_typed_groups(Tool& tool) {
   if (!groups) return std::unexpected(group_listing_error(groups.error()));
   if (tool.format != Format::kClassic) {
     static constexpr Column kColumns[] = {{"group"}, {"type"}, {"state"}};
-    Rows rows(tool.format, kColumns);
-    for (const auto& g : *groups) rows.add_object(g);
-    rows.print(tool.out);
-    return 0;
+    return tool.print_results(kColumns, *groups);
   }
   print_group_table(tool, *groups);
   return 0;
@@ -99,9 +96,7 @@ std::expected<int, ToolError> list_groups(Tool& tool) {
   if (!groups) return std::unexpected(group_listing_error(groups.error()));
   if (tool.format != Format::kClassic) {
     static constexpr Column kColumns[] = {{"group"}, {"state"}};
-    Rows rows(tool.format, kColumns);
-    for (const auto& g : *groups) rows.add_object(g);
-    rows.print(tool.out);
+    tool.print_results(kColumns, *groups);
   } else if (tool.options.has("state")) {
     print_group_table(tool, *groups);
   } else {

@@ -66,10 +66,7 @@ std::expected<int, ToolError> list_all_groups(Tool& tool) {
   apply_group_filters(*groups, tool.options);
   if (tool.format != Format::kClassic) {
     static constexpr Column kColumns[] = {{"group"}, {"type"}, {"protocol"}, {"state"}};
-    Rows rows(tool.format, kColumns);
-    for (const auto& g : *groups) rows.add_object(g);
-    rows.print(tool.out);
-    return 0;
+    return tool.print_results(kColumns, *groups);
   }
   size_t width = 20;
   for (const auto& g : *groups) width = std::max({width, utf16_length(g.id), utf16_length(g.protocol)});

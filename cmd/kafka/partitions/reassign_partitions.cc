@@ -97,9 +97,7 @@ class ReassignActions {
     } else {
       static constexpr Column kColumns[] = {{"topic"},    {"partition"}, {"state"},
                                             {"replicas"}, {"target"},    {.key = "log_dirs_pending", .wide = true}};
-      Rows rows(tool_.format, kColumns);
-      for (const admin::PartitionStatusRow& row : admin::status_rows(status)) rows.add_object(row);
-      rows.print(out_);
+      tool_.print_results(kColumns, admin::status_rows(status));
     }
     if (status.in_progress || options_.has("preserve-throttles")) return 0;
     return status_of(clear_throttles(spec));

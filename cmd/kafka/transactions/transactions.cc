@@ -145,15 +145,6 @@ std::optional<BrokerId> broker_option(const Parsed& parsed) {
 
 std::string or_none(int64_t value) { return value < 0 ? "None" : std::to_string(value); }
 
-// Prints the results in the format of --output and returns exit status 0.
-template <class Results>
-int print_results(Tool& tool, std::span<const Column> columns, const Results& results) {
-  Rows rows(tool.format, columns);
-  for (const auto& result : results) rows.add_object(result);
-  rows.print(tool.out);
-  return 0;
-}
-
 std::expected<int, ToolError> show_transactions(Tool& tool) {
   if (tool.invocation.by_own_name()) tool.session.set_timeout(kSilentBrokerTimeoutMs);
   admin::BrokerErrors silent;
@@ -175,7 +166,7 @@ std::expected<int, ToolError> show_transactions(Tool& tool) {
     }
   }
   static constexpr Column kColumns[] = {{"transactional_id"}, {"coordinator_id"}, {"producer_id"}, {"state"}};
-  if (tool.format != Format::kClassic) return std::max(print_results(tool, kColumns, *listed), status);
+  if (tool.format != Format::kClassic) return std::max(tool.print_results(kColumns, *listed), status);
   std::vector<std::vector<std::string>> table;
   for (const auto& t : *listed) {
     table.push_back({t.transactional_id, std::to_string(t.coordinator), std::to_string(t.producer_id), t.state});
@@ -191,7 +182,7 @@ std::expected<int, ToolError> show_transaction(Tool& tool) {
   static constexpr Column kColumns[] = {{"transactional_id"}, {"coordinator_id"}, {"producer_id"},
                                         {"producer_epoch"},   {"state"},          {"timeout_ms"},
                                         {"start_time_ms"},    {"duration_ms"},    {"partitions"}};
-  if (tool.format != Format::kClassic) return print_results(tool, kColumns, std::span(&*t, 1));
+  if (tool.format != Format::kClassic) return tool.print_results(kColumns, std::span(&*t, 1));
   put_java_table(
       tool.out,
       {"CoordinatorId", "TransactionalId", "ProducerId", "ProducerEpoch", "TransactionState", "TransactionTimeoutMs",
@@ -212,7 +203,7 @@ std::expected<int, ToolError> show_producers(Tool& tool) {
   }
   static constexpr Column kColumns[] = {{"producer_id"},   {"producer_epoch"}, {"coordinator_epoch"},
                                         {"last_sequence"}, {"last_timestamp"}, {"transaction_start_offset"}};
-  if (tool.format != Format::kClassic) return print_results(tool, kColumns, *producers);
+  if (tool.format != Format::kClassic) return tool.print_results(kColumns, *producers);
   std::vector<std::vector<std::string>> table;
   for (const auto& p : *producers) {
     table.push_back({std::to_string(p.producer_id), std::to_string(p.producer_epoch),
@@ -277,7 +268,7 @@ std::expected<int, ToolError> show_hanging_transactions(Tool& tool) {
                                         {"transaction_start_offset"},
                                         {"last_timestamp"},
                                         {"minutes"}};
-  if (tool.format != Format::kClassic) return std::max(print_results(tool, kColumns, *hanging), status);
+  if (tool.format != Format::kClassic) return std::max(tool.print_results(kColumns, *hanging), status);
   std::vector<std::vector<std::string>> table;
   for (const auto& [tp, p, idle_minutes] : *hanging) {
     table.push_back({tp.topic, std::to_string(tp.partition), std::to_string(p.producer_id),
