@@ -19,6 +19,20 @@ using kafka::ErrorCode;
 
 constexpr Duration kLogDirMoveBackoff = ms(100);
 
+Task<AdminResult<Reassignments>> request_reassignments(Client& client,
+                                                       kafka::ListPartitionReassignmentsRequest request) {
+  KZ_CO_TRY(const auto response, co_await client.send<kafka::ListPartitionReassignmentsResponse>(
+                                     "listPartitionReassignments", Route::controller(), 0, std::move(request)));
+  if (response.body.error_code != kafka::ErrorCode::kNone) co_return error_of(response.body);
+  Reassignments out;
+  for (const auto& t : response.body.topics) {
+    for (const auto& p : t.partitions) {
+      out[{t.name, p.partition_index}] = {p.replicas, p.adding_replicas, p.removing_replicas};
+    }
+  }
+  co_return std::move(out);
+}
+
 // Describes the directories of the brokers that host these replicas. The result may include other replicas.
 Task<BrokerLogDirs> describe_replica_log_dirs(Client& client, const std::vector<PartitionReplica>& replicas) {
   std::set<BrokerId> brokers;
@@ -89,23 +103,7 @@ void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const Rea
                              {"removing", boost::json::value_from(reassignment.removing)}};
 }
 
-Task<AdminResult<Reassignments>> list_reassignments(Client& client, ListReassignmentsOptions options) {
-  kafka::ListPartitionReassignmentsRequest request;
-  if (options.partitions) {
-    auto& topics = request.topics.emplace();
-    for (const auto& tp : *options.partitions) topic_entry(topics, tp.topic).partition_indexes.push_back(tp.partition);
-  }
-  KZ_CO_TRY(const auto response, co_await client.send<kafka::ListPartitionReassignmentsResponse>(
-                                     "listPartitionReassignments", Route::controller(), 0, std::move(request)));
-  if (response.body.error_code != kafka::ErrorCode::kNone) co_return error_of(response.body);
-  Reassignments out;
-  for (const auto& t : response.body.topics) {
-    for (const auto& p : t.partitions) {
-      out[{t.name, p.partition_index}] = {p.replicas, p.adding_replicas, p.removing_replicas};
-    }
-  }
-  co_return std::move(out);
-}
+Task<AdminResult<Reassignments>> list_reassignments(Client& client) { return request_reassignments(client, {}); }
 
 Task<std::map<TopicPartition, int64_t>> reassignment_progress(Client& client, Reassignments reassignments) {
   // A request to an offline broker would wait for it until the API timeout.
@@ -173,9 +171,10 @@ Task<RejectedPartitions> alter_reassignments(Client& client, ReassignmentTargets
 }
 
 Task<AdminResult<CanceledReassignments>> cancel_reassignments(Client& client, std::set<TopicPartition> partitions) {
-  ListReassignmentsOptions list;
-  list.partitions = std::move(partitions);
-  KZ_CO_TRY(const Reassignments in_progress, co_await list_reassignments(client, std::move(list)));
+  kafka::ListPartitionReassignmentsRequest list;
+  auto& topics = list.topics.emplace();
+  for (const auto& tp : partitions) topic_entry(topics, tp.topic).partition_indexes.push_back(tp.partition);
+  KZ_CO_TRY(const Reassignments in_progress, co_await request_reassignments(client, std::move(list)));
   CanceledReassignments out;
   ReassignmentTargets targets;
   for (const auto& [tp, r] : in_progress) {

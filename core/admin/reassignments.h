@@ -26,11 +26,8 @@ void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const Rea
 
 using Reassignments = std::map<TopicPartition, Reassignment>;
 
-struct ListReassignmentsOptions {
-  std::optional<std::set<TopicPartition>> partitions{};  // nullopt: all partitions
-};
 // Fetches the reassignments in progress from the controller.
-Task<AdminResult<Reassignments>> list_reassignments(Client& client, ListReassignmentsOptions options);
+Task<AdminResult<Reassignments>> list_reassignments(Client& client);
 
 // Estimates how much of each partition has been copied to its adding replicas, in percent. Omits partitions that are
 // empty, have no adding replicas, or whose brokers do not respond.

@@ -37,8 +37,7 @@ Task<AdminResult<bool>> is_rebalance_running(Client& client) {
   co_await client.sleep(kRebalanceGapMax);
   KZ_CO_TRY(const auto after, co_await fetch_all_replicas(client));
   if (after != before) co_return true;
-  ListReassignmentsOptions all;
-  KZ_CO_TRY(const Reassignments active, co_await list_reassignments(client, std::move(all)));
+  KZ_CO_TRY(const Reassignments active, co_await list_reassignments(client));
   const bool unfinished = co_await has_unfinished_rebalance(client);
   co_return !active.empty() || !unfinished;
 }

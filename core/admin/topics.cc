@@ -231,8 +231,7 @@ Task<AdminResult<TopicDetails>> describe_topic_details(Client& client, Topics to
   KZ_CO_TRY(const auto cluster, co_await describe_cluster(client));
   for (const client::ClusterNode& node : cluster.nodes) out.live_brokers.insert(node.id);
 
-  ListReassignmentsOptions all_partitions;
-  const auto reassignments = co_await list_reassignments(client, std::move(all_partitions));
+  const auto reassignments = co_await list_reassignments(client);
   if (!reassignments) {
     const AdminError& error = reassignments.error();
     const bool optional =

@@ -103,8 +103,7 @@ Fallible<KafkaState> handle_query_kafka(AgentSession& session, const QueryKafka&
   }
   admin::PartitionCounts unhealthy = admin::count_unhealthy(topics, {});
   if (unhealthy.under_replicated > 0 && cluster.controller >= 0) {
-    if (const auto moves = kafka->run(admin::list_reassignments, {}))
-      unhealthy = admin::count_unhealthy(topics, *moves);
+    if (const auto moves = kafka->run(admin::list_reassignments)) unhealthy = admin::count_unhealthy(topics, *moves);
   }
   state.under_replicated_count = unhealthy.under_replicated;
   state.offline_count = unhealthy.offline;

@@ -120,7 +120,7 @@ class ReassignActions {
     KZ_RETURN_IF_ERROR(move_log_dirs(original_dirs));
     if (options_.has("preserve-throttles")) return 0;
     if (own_name()) {  // Apache's tool also removes the rates that other reassignments need
-      KZ_TRY(const auto others, checked(session_.run(admin::list_reassignments, {})));
+      KZ_TRY(const auto others, checked(session_.run(admin::list_reassignments)));
       if (!others.empty()) return status_of(checked(session_.run(admin::remove_move_throttle, partitions)));
     }
     return status_of(clear_throttles(spec));
@@ -141,7 +141,7 @@ class ReassignActions {
   }
 
   std::expected<int, ToolError> list() {
-    KZ_TRY(const auto in_progress, checked(session_.run(admin::list_reassignments, {})));
+    KZ_TRY(const auto in_progress, checked(session_.run(admin::list_reassignments)));
     if (classic()) {
       out_.line(in_progress.empty() ? "No partition reassignments found." : "Current partition reassignments:");
       for (const auto& [tp, r] : in_progress) out_.line(reassignment_text(tp, r));

@@ -98,8 +98,7 @@ Task<AdminResult<ClusterSnapshot>> fetch_snapshot(Client& client, SnapshotOption
   // and the new replicas as a partition with a higher replication factor.
   Reassignments in_progress;
   if (options.reassignments) {
-    ListReassignmentsOptions all_partitions;
-    KZ_CO_TRY(in_progress, co_await list_reassignments(client, std::move(all_partitions)));
+    KZ_CO_TRY(in_progress, co_await list_reassignments(client));
   }
   kafka::MetadataRequest request;
   request.allow_auto_topic_creation = false;

@@ -9,8 +9,7 @@
 namespace kz::admin {
 
 Task<AdminResult<LeftThrottles>> find_throttles_to_clear(Client& client) {
-  ListReassignmentsOptions all;
-  KZ_CO_TRY(const Reassignments active, co_await list_reassignments(client, std::move(all)));
+  KZ_CO_TRY(const Reassignments active, co_await list_reassignments(client));
   if (!active.empty()) {
     co_return std::unexpected(AdminError::illegal_state("the reassignment of " + active.begin()->first.text() +
                                                         " needs the throttles; wait for it, or cancel it"));

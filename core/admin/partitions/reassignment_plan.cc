@@ -107,8 +107,7 @@ Task<AdminResult<Placement>> describe_placement(Client& client, PlacementOptions
   Placement out;
   std::set<std::string> topics(options.topics.begin(), options.topics.end());
   AdminResult<Reassignments> in_progress;
-  ListReassignmentsOptions all_partitions;
-  if (!acts_as_apache(client)) in_progress = co_await list_reassignments(client, std::move(all_partitions));
+  if (!acts_as_apache(client)) in_progress = co_await list_reassignments(client);
   if (!in_progress && in_progress.error().code != AdminErrc::kAuthorization)
     co_return std::unexpected(in_progress.error());
   KZ_CO_TRY(out.current, co_await fetch_replica_map(client, std::move(topics)));
@@ -180,8 +179,7 @@ Task<AdminResult<ReassignmentPlan>> plan_reassignment(Client& client, PlanReassi
   ReassignmentPlan plan;
   plan.proposed = options.spec.replicas();
   plan.log_dirs = std::move(options.spec.log_dirs);
-  ListReassignmentsOptions all_partitions;
-  KZ_CO_TRY(plan.in_progress, co_await list_reassignments(client, std::move(all_partitions)));
+  KZ_CO_TRY(plan.in_progress, co_await list_reassignments(client));
   if (!options.additional && !plan.in_progress.empty()) {
     co_return reassignment_conflict(ErrorCode::kReassignmentInProgress,
                                     "Another partition reassignment is in progress.");
@@ -409,8 +407,7 @@ Task<AdminResult<MoveThrottle>> find_move_throttle(Client& client, std::set<Topi
 }
 
 Task<AdminResult<void>> remove_move_throttle(Client& client, std::set<TopicPartition> partitions) {
-  ListReassignmentsOptions all_partitions;
-  KZ_CO_TRY(const Reassignments in_progress, co_await list_reassignments(client, std::move(all_partitions)));
+  KZ_CO_TRY(const Reassignments in_progress, co_await list_reassignments(client));
   for (const auto& entry : in_progress) partitions.erase(entry.first);
   KZ_CO_TRY(const MoveThrottle removal, co_await find_move_throttle(client, std::move(partitions), in_progress));
   if (removal.lists.empty()) co_return AdminResult<void>();
@@ -457,8 +454,7 @@ void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const Par
 }
 
 Task<AdminResult<ReassignmentStatus>> verify_reassignment(Client& client, ReassignmentSpec spec) {
-  ListReassignmentsOptions all_partitions;
-  KZ_CO_TRY(const Reassignments in_progress, co_await list_reassignments(client, std::move(all_partitions)));
+  KZ_CO_TRY(const Reassignments in_progress, co_await list_reassignments(client));
   std::set<std::string> idle_topics;
   for (const auto& [tp, target] : spec.partitions) {
     if (!in_progress.contains(tp)) idle_topics.insert(tp.topic);

@@ -138,8 +138,7 @@ Task<ApiResult<admin::ClusterStatus>> Cluster::fetch_metadata() {
   changes_.observe(out, reactor_.now().wall_ms);
   // The controller may be slow, so it is queried only if a reassignment could explain a small ISR.
   if (out.controller >= 0 && admin::count_unhealthy(out.topics, {}).under_replicated > 0) {
-    admin::ListReassignmentsOptions all;
-    auto reassigning = co_await admin::list_reassignments(quick_, std::move(all));
+    auto reassigning = co_await admin::list_reassignments(quick_);
     if (reassigning) out.reassigning = std::move(*reassigning);
   }
   co_return std::move(out);

@@ -35,10 +35,6 @@ ApiResult<void> first_rejection(const admin::RejectedPartitions& rejected, size_
   return std::unexpected(std::move(error));
 }
 
-Task<admin::AdminResult<admin::Reassignments>> all_reassignments(Call& call) {
-  return admin::list_reassignments(call.client(), {});
-}
-
 Task<admin::AdminResult<admin::ClusterSnapshot>> fetch_leaders_and_replicas(Call& call) {
   return admin::fetch_snapshot(call.client(), {.reassignments = false});
 }
@@ -52,7 +48,7 @@ void need_throttle_permissions(Call& call) {
 
 Response get_reassignments(Call& call) {
   KZ_CO_RETURN_IF_ERROR(co_await call.connect());
-  KZ_CO_TRY(const auto active, co_await all_reassignments(call));
+  KZ_CO_TRY(const auto active, co_await admin::list_reassignments(call.client()));
   const auto copied = co_await admin::reassignment_progress(call.cluster->quick(), active);
   json::array rows;
   for (const auto& entry : active) {
@@ -132,7 +128,7 @@ Response cancel_reassignments(Call& call) {
   call.change.summary = "Cancel reassignments";
   KZ_CO_RETURN_IF_ERROR(call.cluster->rebalancer().check_idle());
   call.needs(kafka::AclOperation::kAlter, kafka::ResourceType::kCluster);
-  KZ_CO_TRY(const auto active, co_await all_reassignments(call));
+  KZ_CO_TRY(const auto active, co_await admin::list_reassignments(call.client()));
   admin::ReplicaMap original;
   std::set<TopicPartition> moving;
   for (const auto& [tp, move] : active) {
@@ -177,7 +173,7 @@ Response clear_throttles(Call& call) {
   KZ_CO_RETURN_IF_ERROR(co_await call.connect());
   call.change.summary = "Remove the replication throttles of all brokers and of " + name_or_count(names, "topic");
   KZ_CO_RETURN_IF_ERROR(call.cluster->rebalancer().check_idle());
-  KZ_CO_TRY(const auto active, co_await all_reassignments(call));
+  KZ_CO_TRY(const auto active, co_await admin::list_reassignments(call.client()));
   if (!active.empty())
     co_return api_failure(ApiErrc::kConflict, "A reassignment is in progress and needs the throttles",
                           "wait for it or cancel it");

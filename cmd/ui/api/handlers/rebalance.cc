@@ -114,8 +114,7 @@ Response preview_or_start(Call& call, RebalanceRequest request) {
     co_return call.change_result();  // a repeated request
   KZ_CO_RETURN_IF_ERROR(rebalancer.check_idle());
   // Planning needs Describe and DescribeConfigs on the cluster. This request tells which of them is missing.
-  admin::ListReassignmentsOptions all_partitions;
-  KZ_CO_RETURN_IF_ERROR(co_await admin::list_reassignments(call.client(), std::move(all_partitions)));
+  KZ_CO_RETURN_IF_ERROR(co_await admin::list_reassignments(call.client()));
   call.needs(kafka::AclOperation::kDescribeConfigs, kafka::ResourceType::kCluster);
   auto planned = co_await admin::plan_rebalance(call.client(), request.options);
   if (!planned) co_return std::unexpected(planning_error(planned.error()));

@@ -225,8 +225,7 @@ Response get_topic(Call& call) {
   KZ_CO_TRY(admin::Topics topics, co_await describe_route_topic(call));
   const TopicEntry topic(call.topic, topics[call.topic]);
   admin::TopicDescription description{call.topic, topic.second.id, topic.second.partitions, {}, {}, {}};
-  admin::ListReassignmentsOptions all;
-  auto listed = co_await admin::list_reassignments(call.cluster->quick(), std::move(all));
+  auto listed = co_await admin::list_reassignments(call.cluster->quick());
   const admin::Reassignments reassigning = std::move(listed).value_or(admin::Reassignments());
   for (const auto& entry : reassigning) {
     if (entry.first.topic == call.topic) description.reassignments[entry.first.partition] = entry.second;

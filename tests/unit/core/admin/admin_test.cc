@@ -370,7 +370,7 @@ TEST_CASE("an unsupported API is named in the error, and topic details work with
     result.configs.push_back({.name = "retention.ms", .value = "5", .config_source = 1});
     return response;
   });
-  const auto reassignments = f.run(list_reassignments(*f.admin, {}));
+  const auto reassignments = f.run(list_reassignments(*f.admin));
   REQUIRE_FALSE(reassignments);
   CHECK(reassignments.error().code == AdminErrc::kUnsupportedApi);
   CHECK(reassignments.error().details().api == "LIST_PARTITION_REASSIGNMENTS");
