@@ -53,6 +53,19 @@ using BrokerLogDirs = std::map<BrokerId, AdminResult<std::vector<LogDirDescripti
 // kAuthorization if the user may not describe the cluster.
 Task<BrokerLogDirs> describe_log_dirs(Client& client, DescribeLogDirsOptions options);
 
+// Calls visit(broker, partition, log) for each replica of the brokers that have responded.
+template <class Visit>
+void for_each_replica(const BrokerLogDirs& brokers, Visit visit) {
+  for (const auto& [broker, dirs] : brokers) {
+    if (!dirs) continue;
+    for (const LogDirDescription& dir : *dirs) {
+      for (const TopicLogs& topic : dir.topics) {
+        for (const ReplicaLog& log : topic.partitions) visit(broker, TopicPartition{topic.name, log.partition}, log);
+      }
+    }
+  }
+}
+
 // A view of one replica in a directory. For an offline directory, `topic` and `replica` are null.
 struct LogDirRow {
   BrokerId broker;

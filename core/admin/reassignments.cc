@@ -48,7 +48,7 @@ Task<BrokerLogDirs> describe_replica_log_dirs(Client& client, const std::vector<
 
 // The largest replica is taken as the size of the partition.
 std::optional<int64_t> copied_percent_of(const TopicPartition& tp, const Reassignment& reassignment,
-                                         const std::map<PartitionReplica, int64_t>& sizes) {
+                                         const ReplicaSizes& sizes) {
   const auto size_on = [&](BrokerId id) {
     const auto size = sizes.find({id, tp});
     return size == sizes.end() ? int64_t{0} : size->second;
@@ -117,18 +117,7 @@ Task<std::map<TopicPartition, int64_t>> reassignment_progress(Client& client, Re
       if (std::ranges::count(live, id) > 0) replicas.push_back({id, tp});
     }
   }
-  const BrokerLogDirs brokers = co_await describe_replica_log_dirs(client, replicas);
-  std::map<PartitionReplica, int64_t> sizes;
-  for (const auto& [id, dirs] : brokers) {
-    if (!dirs) continue;
-    for (const LogDirDescription& dir : *dirs) {
-      for (const TopicLogs& t : dir.topics) {
-        for (const ReplicaLog& p : t.partitions) {
-          if (!p.is_future) sizes[{id, {t.name, p.partition}}] = p.size_bytes;
-        }
-      }
-    }
-  }
+  const ReplicaSizes sizes = co_await describe_replica_sizes(client, std::move(replicas));
   std::map<TopicPartition, int64_t> out;
   for (const auto& [tp, r] : reassignments) {
     if (const auto percent = copied_percent_of(tp, r, sizes)) out[tp] = *percent;
@@ -184,6 +173,15 @@ Task<AdminResult<CanceledReassignments>> cancel_reassignments(Client& client, st
   }
   if (!targets.empty()) out.rejected = co_await alter_reassignments(client, std::move(targets));
   co_return std::move(out);
+}
+
+Task<ReplicaSizes> describe_replica_sizes(Client& client, std::vector<PartitionReplica> replicas) {
+  const BrokerLogDirs brokers = co_await describe_replica_log_dirs(client, replicas);
+  ReplicaSizes sizes;
+  for_each_replica(brokers, [&](BrokerId broker, const TopicPartition& tp, const ReplicaLog& log) {
+    if (!log.is_future) sizes[{broker, tp}] = log.size_bytes;
+  });
+  co_return std::move(sizes);
 }
 
 Task<AdminResult<LogDirMoveStates>> describe_log_dir_moves(Client& client, LogDirTargets targets) {

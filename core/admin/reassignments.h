@@ -64,6 +64,10 @@ struct PartitionReplica {
   // Like TopicPartitionReplica.toString().
   std::string text() const { return partition.text() + "-" + std::to_string(broker); }
 };
+using ReplicaSizes = std::map<PartitionReplica, int64_t>;
+// In bytes. Omits the brokers that do not respond, and may include other replicas of the same partitions.
+Task<ReplicaSizes> describe_replica_sizes(Client& client, std::vector<PartitionReplica> replicas);
+
 using LogDirTargets = std::map<PartitionReplica, std::string>;  // the directory that each replica should be in
 
 struct LogDirMoveState {

@@ -16,15 +16,6 @@ LogSample::Partition* sampled_partition(LogSample& sample, const std::string& to
   return found == partitions->second.end() ? nullptr : &found->second;
 }
 
-void add_leader_sizes(BrokerId broker, const LogDirDescription& dir, LogSample& sample) {
-  for (const TopicLogs& topic : dir.topics) {
-    for (const ReplicaLog& replica : topic.partitions) {
-      LogSample::Partition* p = sampled_partition(sample, topic.name, replica.partition);
-      if (p != nullptr && p->leader == broker && !replica.is_future) p->size_bytes = replica.size_bytes;
-    }
-  }
-}
-
 }  // namespace
 
 Task<LogSample> sample_logs(Client& client, Topics topics) {
@@ -49,10 +40,10 @@ Task<LogSample> sample_logs(Client& client, Topics topics) {
   DescribeLogDirsOptions describe;
   for (const auto& broker : client.brokers()) describe.brokers.push_back(broker.first);
   const BrokerLogDirs described = co_await describe_log_dirs(client, std::move(describe));
-  for (const auto& broker : described) {
-    if (!broker.second) continue;
-    for (const LogDirDescription& dir : *broker.second) add_leader_sizes(broker.first, dir, sample);
-  }
+  for_each_replica(described, [&](BrokerId broker, const TopicPartition& tp, const ReplicaLog& log) {
+    LogSample::Partition* p = sampled_partition(sample, tp.topic, tp.partition);
+    if (p != nullptr && p->leader == broker && !log.is_future) p->size_bytes = log.size_bytes;
+  });
   co_return std::move(sample);
 }
 

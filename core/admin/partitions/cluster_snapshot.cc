@@ -42,18 +42,6 @@ AdminResult<ClusterSnapshot> snapshot_from(const client::Cluster& cluster, const
   return out;
 }
 
-// Calls visit(partition, size_bytes) for each replica, except for the copies of moves between log directories.
-template <class Visit>
-void for_each_replica_size(const std::vector<LogDirDescription>& dirs, Visit visit) {
-  for (const LogDirDescription& dir : dirs) {
-    for (const TopicLogs& topic : dir.topics) {
-      for (const ReplicaLog& log : topic.partitions) {
-        if (!log.is_future) visit(TopicPartition{topic.name, log.partition}, log.size_bytes);
-      }
-    }
-  }
-}
-
 void add_disk_usage(const std::vector<LogDirDescription>& dirs, BrokerSnapshot& broker) {
   std::set<std::pair<int64_t, int64_t>> volumes;  // directories on one volume report the same numbers
   for (const LogDirDescription& dir : dirs) {
@@ -146,15 +134,16 @@ Task<AdminResult<ClusterSnapshot>> add_sizes(Client& client, ClusterSnapshot sna
   for (const auto& entry : described) {
     if (!entry.second) co_return std::unexpected(entry.second.error());
     add_disk_usage(*entry.second, snapshot.brokers[entry.first]);
-    for_each_replica_size(*entry.second, [&](const TopicPartition& tp, int64_t size_bytes) {
-      const auto at = std::ranges::lower_bound(snapshot.partitions, tp, {}, &PartitionSnapshot::partition);
-      if (at != snapshot.partitions.end() && at->partition == tp) {
-        at->size_bytes = std::max(at->size_bytes, size_bytes);
-      } else {
-        unlisted.insert(tp.topic);
-      }
-    });
   }
+  for_each_replica(described, [&](BrokerId, const TopicPartition& tp, const ReplicaLog& log) {
+    if (log.is_future) return;
+    const auto at = std::ranges::lower_bound(snapshot.partitions, tp, {}, &PartitionSnapshot::partition);
+    if (at != snapshot.partitions.end() && at->partition == tp) {
+      at->size_bytes = std::max(at->size_bytes, log.size_bytes);
+    } else {
+      unlisted.insert(tp.topic);
+    }
+  });
   if (unlisted.empty()) co_return std::move(snapshot);
   // These topics are new, deleted or hidden from the user. A request by name tells which.
   KZ_CO_TRY(const Topics topics, co_await find_topics(client, std::move(unlisted)));
@@ -166,24 +155,8 @@ Task<AdminResult<ClusterSnapshot>> add_sizes(Client& client, ClusterSnapshot sna
 }
 
 Task<ReplicaSizes> fetch_replica_sizes(Client& client, std::vector<PartitionReplica> replicas) {
-  std::set<BrokerId> brokers;
-  std::set<TopicPartition> partitions;
-  for (const PartitionReplica& replica : replicas) {
-    brokers.insert(replica.broker);
-    partitions.insert(replica.partition);
-  }
-  DescribeLogDirsOptions options;
-  options.brokers.assign(brokers.begin(), brokers.end());
-  options.partitions.emplace(partitions.begin(), partitions.end());
   Client probe(client.calls().client(), kBrokerProbeTimeoutMs);
-  const BrokerLogDirs described = co_await describe_log_dirs(probe, std::move(options));
-  ReplicaSizes sizes;
-  for (const auto& entry : described) {
-    if (!entry.second) continue;
-    for_each_replica_size(*entry.second,
-                          [&](const TopicPartition& tp, int64_t size_bytes) { sizes[{entry.first, tp}] = size_bytes; });
-  }
-  co_return std::move(sizes);
+  co_return co_await describe_replica_sizes(probe, std::move(replicas));
 }
 
 int64_t bytes_behind(const ReplicaSizes& sizes, const TopicPartition& tp, BrokerId leader, BrokerId follower) {

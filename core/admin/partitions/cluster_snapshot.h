@@ -73,7 +73,6 @@ Task<AdminResult<ClusterSnapshot>> add_min_isr(Client& client, ClusterSnapshot s
 // snapshot silently lacks such topics.
 Task<AdminResult<ClusterSnapshot>> add_sizes(Client& client, ClusterSnapshot snapshot, std::vector<BrokerId> brokers);
 
-using ReplicaSizes = std::map<PartitionReplica, int64_t>;  // in bytes
 // Returns the sizes of these replicas. Omits those that do not exist yet or whose broker does not respond within
 // kBrokerProbeTimeoutMs.
 Task<ReplicaSizes> fetch_replica_sizes(Client& client, std::vector<PartitionReplica> replicas);

@@ -65,15 +65,9 @@ Task<TopicUsage> fetch_usage(admin::Client& client, admin::Topics topics) {
   usage.configs = co_await admin::describe_configs(client, std::move(policy));
   for (const auto& node : client.brokers()) dirs.brokers.push_back(node.first);
   const admin::BrokerLogDirs described = co_await admin::describe_log_dirs(client, std::move(dirs));
-  for (const auto& node : described) {
-    if (!node.second) continue;
-    for (const admin::LogDirDescription& dir : *node.second) {
-      for (const admin::TopicLogs& logs : dir.topics) {
-        for (const admin::ReplicaLog& log : logs.partitions)
-          usage.sizes[{logs.name, log.partition}][node.first] += log.size_bytes;
-      }
-    }
-  }
+  admin::for_each_replica(described, [&](BrokerId broker, const TopicPartition& tp, const admin::ReplicaLog& log) {
+    usage.sizes[tp][broker] += log.size_bytes;
+  });
   co_return std::move(usage);
 }
 
@@ -164,16 +158,10 @@ Task<std::map<std::string, int64_t>> fetch_topic_sizes(admin::Client& client) {
   for (const auto& node : client.brokers()) options.brokers.push_back(node.first);
   const admin::BrokerLogDirs described = co_await admin::describe_log_dirs(client, std::move(options));
   std::map<std::string, int64_t> sizes;
-  for (const auto& node : described) {
-    if (!node.second) continue;
-    for (const admin::LogDirDescription& dir : *node.second) {
-      for (const admin::TopicLogs& logs : dir.topics) {
-        int64_t& size = sizes[logs.name];
-        for (const admin::ReplicaLog& log : logs.partitions)
-          size = saturating_add(size, std::max<int64_t>(log.size_bytes, 0));
-      }
-    }
-  }
+  admin::for_each_replica(described, [&](BrokerId, const TopicPartition& tp, const admin::ReplicaLog& log) {
+    int64_t& size = sizes[tp.topic];
+    size = saturating_add(size, std::max<int64_t>(log.size_bytes, 0));
+  });
   co_return std::move(sizes);
 }
 
