@@ -86,8 +86,7 @@ std::string compacted_topic_text(const std::string& topic) {
 Task<AdminResult<void>> validate_delete_records(Client& client, DeleteRecordsOffsets offsets) {
   ListOffsetsOptions latest;
   for (const auto& entry : offsets) latest.partitions.push_back(entry.first);
-  auto verified = co_await verify_partitions(client, latest.partitions);
-  if (!verified) co_return std::move(verified);
+  KZ_CO_RETURN_IF_ERROR(co_await verify_partitions(client, latest.partitions));
   DescribeConfigsOptions policies{.keys = std::vector<std::string>{"cleanup.policy"}};
   for (const auto& entry : offsets) {
     if (!policies.names.empty() && policies.names.back() == entry.first.topic) continue;

@@ -328,8 +328,7 @@ Task<AdminResult<void>> throttle_replication(Client& client, PartitionMoves move
   if (!replace_lists) {
     KZ_CO_TRY(topics, co_await plan_throttled_replicas(client, std::move(topics.resources)));
   }
-  auto altered = co_await incremental_alter_configs(client, std::move(topics));
-  if (!altered) co_return std::move(altered);
+  KZ_CO_RETURN_IF_ERROR(co_await incremental_alter_configs(client, std::move(topics)));
   std::map<BrokerId, ConfigChanges> brokers;
   for (const BrokerId id : moving_brokers(moves)) {
     // Moving replicas away from a dead broker is the usual reason for a reassignment (KAFKA-13392).

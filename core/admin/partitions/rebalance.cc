@@ -60,9 +60,8 @@ class RebalanceRun {
         throttles_(client) {}
 
   Task<AdminResult<RebalanceResult>> run() {
-    auto outcome = co_await throttles_.begin();
-    if (!outcome) co_return std::unexpected(std::move(outcome.error()));
-    outcome = co_await move_all();
+    KZ_CO_RETURN_IF_ERROR(co_await throttles_.begin());
+    auto outcome = co_await move_all();
     // A later run may be what completed or changed the moves. The moves and the throttles then belong to it.
     const auto superseded = co_await throttles_.is_superseded();
     if (superseded.value_or(false)) co_return taken_over();
@@ -98,12 +97,10 @@ class RebalanceRun {
       if (superseded) co_return taken_over();
       result_.canceled = options_.should_cancel && options_.should_cancel();
       if (result_.canceled) break;
-      auto step = co_await start_moves();
-      if (!step) co_return std::move(step);
+      KZ_CO_RETURN_IF_ERROR(co_await start_moves());
       co_await client_.sleep(pause);
       const int64_t done_before = scheduler_.partitions_done();
-      step = co_await poll_moves();
-      if (!step) co_return std::move(step);
+      KZ_CO_RETURN_IF_ERROR(co_await poll_moves());
       report_progress();
       pause = scheduler_.partitions_done() > done_before ? kMovePollBackoff.initial : kMovePollBackoff.next(pause);
       if (!scheduler_.done() && client_.now().mono - scheduler_.last_progress() > options_.stall_timeout) {
@@ -138,8 +135,7 @@ class RebalanceRun {
     if (options_.throttle) {
       PartitionMoves copies = scheduler_.copies();
       adjust_rate(*options_.throttle);
-      auto throttled = co_await throttles_.update(std::move(copies), rate_, live_brokers_);
-      if (!throttled) co_return std::move(throttled);
+      KZ_CO_RETURN_IF_ERROR(co_await throttles_.update(std::move(copies), rate_, live_brokers_));
     }
     if (targets.empty()) co_return AdminResult<void>();
     RejectedPartitions rejected = co_await start_reassignment(client_, targets);

@@ -97,8 +97,7 @@ Task<AdminResult<void>> write_broker_rates(Client& client, BrokerId id, Throttle
   AlterConfigsOptions options{.resource_type = kafka::config_resource::kBroker};
   options.resources[std::to_string(id)] = {{kLeaderThrottledRate, rates.leader},
                                            {kFollowerThrottledRate, rates.follower}};
-  auto written = co_await incremental_alter_configs(client, std::move(options));
-  if (!written) co_return std::move(written);
+  KZ_CO_RETURN_IF_ERROR(co_await incremental_alter_configs(client, std::move(options)));
   const TimePoint deadline = client.now().mono + client.api_timeout();
   while (client.now().mono < deadline) {
     KZ_CO_TRY(const ThrottleValues reported, co_await read_broker_rates(client, id));
@@ -188,8 +187,7 @@ Task<AdminResult<void>> RebalanceThrottles::throttle_topics(PartitionMoves moves
   for (const auto& entry : leaders) {
     if (!topics_.contains(entry.first)) unknown.push_back(entry.first);
   }
-  auto loaded = co_await load_topics(std::move(unknown));
-  if (!loaded) co_return std::move(loaded);
+  KZ_CO_RETURN_IF_ERROR(co_await load_topics(std::move(unknown)));
 
   std::map<std::string, ConfigChanges> additions;
   AlterConfigsOptions removals{.operation = ConfigOperation::kSubtract};
@@ -210,8 +208,7 @@ Task<AdminResult<void>> RebalanceThrottles::throttle_topics(PartitionMoves moves
     }
   }
   KZ_CO_TRY(AlterConfigsOptions appending, co_await plan_throttled_replicas(client_, std::move(additions)));
-  auto written = co_await alter_existing_topics(client_, std::move(appending));
-  if (!written) co_return std::move(written);
+  KZ_CO_RETURN_IF_ERROR(co_await alter_existing_topics(client_, std::move(appending)));
 
   // A key that was not set is deleted again, unless someone else has added to it.
   std::vector<std::string> finished;
@@ -226,8 +223,7 @@ Task<AdminResult<void>> RebalanceThrottles::throttle_topics(PartitionMoves moves
       if (!list.earlier && items_not_in(value, list.ever_added).empty()) items.reset();
     }
   }
-  written = co_await alter_existing_topics(client_, std::move(removals));
-  if (!written) co_return std::move(written);
+  KZ_CO_RETURN_IF_ERROR(co_await alter_existing_topics(client_, std::move(removals)));
   for (auto& [list, added] : results) list->added = std::move(added);
   std::erase_if(topics_, [&](const auto& topic) { return !leaders.contains(topic.first); });
   co_return AdminResult<void>();
@@ -244,29 +240,26 @@ Task<AdminResult<void>> RebalanceThrottles::back_up_broker(BrokerId id) {
 Task<AdminResult<void>> RebalanceThrottles::update(PartitionMoves moves, int64_t bytes_per_second,
                                                    std::vector<BrokerId> live) {
   const std::set<BrokerId> brokers = moving_brokers(moves);
-  auto done = co_await throttle_topics(std::move(moves));
-  if (!done) co_return std::move(done);
+  KZ_CO_RETURN_IF_ERROR(co_await throttle_topics(std::move(moves)));
   ThrottleValues rates;
   rates.leader = rates.follower = std::to_string(bytes_per_second);
   for (const BrokerId id : brokers) {
     const bool has_rate = throttled_brokers_.contains(id) && throttled_brokers_.at(id) == bytes_per_second;
     if (has_rate || !has_broker(live, id)) continue;
-    done = co_await back_up_broker(id);
-    if (done) done = co_await write_broker_rates(client_, id, rates);
-    if (!done) break;
+    KZ_CO_RETURN_IF_ERROR(co_await back_up_broker(id));
+    KZ_CO_RETURN_IF_ERROR(co_await write_broker_rates(client_, id, rates));
     throttled_brokers_[id] = bytes_per_second;
   }
-  co_return std::move(done);
+  co_return AdminResult<void>();
 }
 
 Task<AdminResult<std::vector<BrokerId>>> RebalanceThrottles::restore() {
   PartitionMoves none;
-  auto done = co_await throttle_topics(std::move(none));
-  if (!done) co_return std::unexpected(std::move(done.error()));
+  KZ_CO_RETURN_IF_ERROR(co_await throttle_topics(std::move(none)));
   KZ_CO_TRY(const ClusterDescription cluster, co_await describe_cluster(client_));
   for (const BrokerId id : cluster.broker_ids()) {
     if (!earlier_rates_.contains(id)) continue;
-    done = co_await write_broker_rates(client_, id, earlier_rates_.at(id));
+    auto done = co_await write_broker_rates(client_, id, earlier_rates_.at(id));
     if (!done && done.error().code == AdminErrc::kTimeout) continue;  // a killed broker stays registered for a while
     if (done) done = co_await write_rate_backup(client_, id, earlier_rates_.at(id), false);
     if (!done) co_return std::unexpected(std::move(done.error()));
