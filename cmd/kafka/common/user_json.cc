@@ -151,6 +151,14 @@ std::string UserJson::Value::text() const {
   return {};
 }
 
+Done UserJson::check_version() const {
+  const auto version = root().maybe("version");
+  const int32_t number = version ? version->int32() : 1;
+  if (error()) return std::unexpected(*error());
+  if (number == 1) return {};
+  return std::unexpected(admin_operation("Not supported version field value " + std::to_string(number)));
+}
+
 int64_t UserJson::Value::int64() const {
   if (const auto* number = node_->if_int64()) return *number;
   document_->fail("Expected `Long` value, received " + json::serialize(*node_), *node_);

@@ -51,6 +51,8 @@ class UserJson {
   Value root() const;
   // The first type mismatch or missing field. Check it before using any value: after an error, values are meaningless.
   const std::optional<ToolError>& error() const { return *error_; }
+  // Fails unless the document is an object whose "version" is 1 or absent.
+  Done check_version() const;
 
  private:
   UserJson(std::string name, std::string text);

@@ -82,24 +82,15 @@ int run_delete_records(const Invocation& invocation, const Parsed& parsed) {
 }  // namespace
 
 std::expected<std::map<TopicPartition, int64_t>, ToolError> parse_offset_file(const UserJson& file) {
-  const auto root = file.root();
-  const auto version = root.maybe("version");
-  const int32_t number = version ? version->int32() : 1;
-  const auto partitions = root.maybe("partitions");
+  KZ_RETURN_IF_ERROR(file.check_version());
+  const auto partitions = file.root().maybe("partitions");
+  if (!partitions) return std::unexpected(admin_operation("Missing partitions field"));
   std::vector<TopicPartition> named;
   std::map<TopicPartition, int64_t> offsets;
-  if (!file.error() && number != 1) {
-    return std::unexpected(admin_operation("Not supported version field value " + std::to_string(number)));
-  }
-  if (!file.error() && !partitions) {
-    return std::unexpected(admin_operation("Missing partitions field"));
-  }
-  if (partitions) {
-    for (const auto& p : partitions->items()) {
-      TopicPartition tp{p.field("topic").text(), p.field("partition").int32()};
-      offsets[tp] = p.field("offset").int64();
-      named.push_back(std::move(tp));
-    }
+  for (const auto& p : partitions->items()) {
+    TopicPartition tp{p.field("topic").text(), p.field("partition").int32()};
+    offsets[tp] = p.field("offset").int64();
+    named.push_back(std::move(tp));
   }
   if (file.error()) return std::unexpected(*file.error());
   if (const auto repeated = duplicates(std::move(named)); !repeated.empty()) {

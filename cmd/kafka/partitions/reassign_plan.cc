@@ -6,14 +6,6 @@
 namespace kz::cmd {
 namespace {
 
-bool is_version_1(const UserJson& file, std::optional<ToolError>& error) {
-  const auto version = file.root().maybe("version");
-  const int32_t number = version ? version->int32() : 1;
-  if (number == 1 || file.error()) return !file.error();
-  error = admin_operation("Not supported version field value " + std::to_string(number));
-  return false;
-}
-
 // Whether the file is the output of `--generate -o json`. Any other list gets the error of Apache's tool.
 bool is_proposal_list(const UserJson& file) {
   if (!file.root().is_array()) return false;
@@ -24,14 +16,14 @@ bool is_proposal_list(const UserJson& file) {
 }  // namespace
 
 std::expected<admin::ReassignmentSpec, ToolError> parse_reassignment_file(const UserJson& file) {
-  std::optional<ToolError> version_error;
   admin::ReassignmentSpec out;
   if (is_proposal_list(file)) {
     for (const auto& p : file.root().items()) {
       const TopicPartition tp{p.field("topic").text(), p.field("partition").int32()};
       out.partitions.emplace_back(tp, p.field("proposed").int32s());
     }
-  } else if (is_version_1(file, version_error)) {
+  } else {
+    KZ_RETURN_IF_ERROR(file.check_version());
     const auto list = file.root().maybe("partitions");
     for (const auto& p : list ? list->items() : std::vector<UserJson::Value>{}) {
       const TopicPartition tp{p.field("topic").text(), p.field("partition").int32()};
@@ -51,21 +43,17 @@ std::expected<admin::ReassignmentSpec, ToolError> parse_reassignment_file(const 
       }
     }
   }
-  if (version_error) return std::unexpected(*version_error);
   if (file.error()) return std::unexpected(*file.error());
   return out;
 }
 
 std::expected<std::vector<std::string>, ToolError> parse_topics_file(const UserJson& file) {
-  std::optional<ToolError> version_error;
   std::vector<std::string> topics;
-  if (is_version_1(file, version_error)) {
-    const auto list = file.root().maybe("topics");
-    for (const auto& t : list ? list->items() : std::vector<UserJson::Value>{}) {
-      topics.push_back(t.field("topic").text());
-    }
+  KZ_RETURN_IF_ERROR(file.check_version());
+  const auto list = file.root().maybe("topics");
+  for (const auto& t : list ? list->items() : std::vector<UserJson::Value>{}) {
+    topics.push_back(t.field("topic").text());
   }
-  if (version_error) return std::unexpected(*version_error);
   if (file.error()) return std::unexpected(*file.error());
   if (const auto repeated = duplicates(topics); !repeated.empty()) {
     return std::unexpected(
