@@ -33,8 +33,6 @@ constexpr Duration kCoordinatorBackoff = ms(50);
 constexpr int16_t kBatchedFindCoordinatorVersion = 4;
 constexpr int16_t kBatchedOffsetFetchVersion = 8;
 
-bool is_consumer_protocol(const std::string& type) { return type == "consumer" || type.empty(); }
-
 // ---- Routing ----
 
 // Sends one FindCoordinator request and adds its results to `found`. Returns false if the broker cannot look up several

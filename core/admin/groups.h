@@ -44,6 +44,8 @@ struct ListedGroup {
 };
 // {"group", "type", "protocol", "state"}
 void tag_invoke(boost::json::value_from_tag, boost::json::value& json, const ListedGroup& group);
+// A group that only commits offsets has no protocol type.
+inline bool is_consumer_protocol(const std::string& type) { return type == "consumer" || type.empty(); }
 
 // Lists groups of all types and protocols.
 Task<AdminResult<std::vector<ListedGroup>>> list_groups(Client& client);

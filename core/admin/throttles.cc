@@ -6,7 +6,6 @@
 #include "core/admin/configs.h"
 #include "core/admin/quotas.h"
 #include "core/admin/reassignments.h"
-#include "core/admin/rebalance_run_record.h"
 #include "core/admin/topics.h"
 
 namespace kz::admin {

@@ -16,6 +16,9 @@ inline constexpr const char* kLogDirThrottledRate = "replica.alter.log.dirs.io.m
 inline constexpr const char* kLeaderThrottledReplicas = "leader.replication.throttled.replicas";
 inline constexpr const char* kFollowerThrottledReplicas = "follower.replication.throttled.replicas";
 
+// How a rebalance shows others that it has not finished. partitions/throttle_backup.h describes the record.
+inline constexpr const char* kRebalanceRunClientId = "kz-rebalance.run";
+
 struct LeftThrottles {
   std::set<BrokerId> brokers{};    // have a rate of their own
   std::set<std::string> topics{};  // list throttled replicas

@@ -5,6 +5,7 @@
 #include "cmd/cli/command_line.h"
 #include "cmd/environment/system_properties.h"
 #include "cmd/environment/zk_login.h"
+#include "cmd/kafka/common/value_errors.h"
 #include "cmd/kafka_client/plain_error.h"
 #include "cmd/process/logging.h"
 #include "cmd/zk_client/znodes.h"
@@ -126,9 +127,7 @@ class ZnodeMigration {
 int migration_failed(const Invocation& invocation, const ToolError& e) {
   return report_trace(invocation, {e.exception, e.message, e.hint, e.code});
 }
-int migration_usage_error(const UsageError& e) {
-  return report_trace(caused_by_text({e.exception, e.message, e.hint}, e.cause));
-}
+int migration_usage_error(const UsageError& e) { return report_trace(to_tool_error(e)); }
 
 int run_zk_security_migration(const Invocation& invocation, const Parsed& parsed) {
   start_tool_logging();

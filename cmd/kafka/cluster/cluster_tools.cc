@@ -188,8 +188,6 @@ std::expected<int, ToolError> run_unregister_controller(Tool& tool) {
   return 0;
 }
 
-std::expected<int, ToolError> show_node_api_versions(Tool& tool) { return show_api_versions(tool, kafka::k44); }
-
 int run_cluster(const Invocation& invocation, const Parsed& given) {
   start_tool_logging();
   const Parsed parsed = with_command_config(given, "config");
@@ -205,15 +203,11 @@ int run_cluster(const Invocation& invocation, const Parsed& given) {
     return 1;
   }
   const std::string& command = parsed.words().front();
-  if (command == "unregister-controller") {
-    return run_caught_tool(invocation, parsed, servers, run_unregister_controller, print_caught);
-  }
-  if (command == "api-versions") {
-    return run_caught_tool(invocation, parsed, servers, show_node_api_versions, print_caught);
-  }
-  const Steps steps = command == "unregister"       ? run_unregister_broker
-                      : command == "list-endpoints" ? show_endpoints
-                                                    : show_cluster_id;
+  Steps steps = show_cluster_id;
+  if (command == "unregister") steps = run_unregister_broker;
+  if (command == "unregister-controller") steps = run_unregister_controller;
+  if (command == "list-endpoints") steps = show_endpoints;
+  if (command == "api-versions") steps = [](Tool& tool) { return show_api_versions(tool, kafka::k44); };
   return run_caught_tool(invocation, parsed, servers, steps, print_caught);
 }
 

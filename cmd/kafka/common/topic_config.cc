@@ -18,6 +18,15 @@ Done check_topic_config(const config::ConfigMap& overrides, const config::Config
   return std::unexpected(std::move(error));
 }
 
+void warn_of_message_format(Output& out, const config::ConfigMap& configs) {
+  if (auto it = configs.find("message.format.version"); it != configs.end()) {
+    out.line("WARNING: The configuration message.format.version=" + it->second +
+             " is specified. This configuration will be ignored if the version is newer than the "
+             "inter.broker.protocol.version specified in the broker or if the inter.broker.protocol.version is 3.0 or "
+             "newer. This configuration is deprecated and it will be removed in Apache Kafka 4.0.");
+  }
+}
+
 std::string misspelled_key_hint(const std::vector<std::string>& keys, std::span<const config::ConfigKey> known) {
   std::vector<std::string> names;
   for (const config::ConfigKey& key : known) names.emplace_back(key.name);

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <set>
 
+#include "cmd/kafka/common/topic_config.h"
 #include "cmd/kafka/configs/configs.h"
 #include "cmd/kafka_client/properties_file.h"
 #include "cmd/tool/java_text.h"
@@ -252,12 +253,7 @@ std::expected<ConfigRequest, ToolError> read_config_request(const Parsed& p, con
   if (p.has("add-config")) {
     KZ_TRY(r.add, read_added_configs(p.get("add-config")));
   }
-  if (const auto version = r.add.find("message.format.version"); version != r.add.end()) {
-    out.line("WARNING: The configuration message.format.version=" + version->second +
-             " is specified. This configuration will be ignored if the version is newer than the "
-             "inter.broker.protocol.version specified in the broker or if the inter.broker.protocol.version is 3.0 or "
-             "newer. This configuration is deprecated and it will be removed in Apache Kafka 4.0.");
-  }
+  warn_of_message_format(out, r.add);
   for (const auto& [key, value] : r.add) {  // a broker would store such a key, and ignore it
     if (!std::ranges::all_of(key, is_key_character))
       return std::unexpected(illegal_argument("Invalid character found for config key: " + key));

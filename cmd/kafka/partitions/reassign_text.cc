@@ -6,12 +6,6 @@
 namespace kz::cmd {
 namespace {
 
-std::vector<TopicPartition> keys_of(const ReplicaMap& partitions) {
-  std::vector<TopicPartition> out;
-  for (const auto& [tp, replicas] : partitions) out.push_back(tp);
-  return out;
-}
-
 std::string plural(std::string_view word, size_t count) { return std::string(word) + (count == 1 ? " " : "s "); }
 
 }  // namespace
@@ -28,7 +22,7 @@ void put_generated(Output& out, const ReplicaMap& current, const ReplicaMap& pro
 
 void put_started(Output& out, const ReplicaMap& partitions) {
   out.line("Successfully started " + plural("partition reassignment", partitions.size()) + "for " +
-           join(keys_of(partitions), ","));
+           join(partitions, ",", &ReplicaMap::value_type::first));
 }
 
 void put_throttle(Output& out, int64_t bytes_per_second) {

@@ -12,6 +12,7 @@
 #include <mutex>
 
 #include "cmd/cli/command_line.h"
+#include "cmd/kafka/common/option_rules.h"
 #include "cmd/kafka/records/client_setup.h"
 #include "cmd/kafka/records/line_reader.h"
 #include "cmd/kafka_client/client_session.h"
@@ -23,7 +24,6 @@
 #include "cmd/process/logging.h"
 #include "core/base/log.h"
 #include "core/client/producer/producer.h"
-#include "core/text/host_port.h"
 #include "core/text/properties.h"
 #include "core/text/utf8.h"
 #include "storage/fs.h"
@@ -268,12 +268,6 @@ int read_lines(const Invocation& invocation, ProducerFeed& feed, const LineReade
   return status_at_end(feed.failed() ? 1 : 0);
 }
 
-// Whether the list is not empty and every entry has the form host:port.
-bool is_valid_server_list(const std::string& servers) {
-  const auto parsed = parse_bootstrap(servers);
-  return parsed.bad.empty() && !parsed.servers.empty();
-}
-
 int run_producer(const Invocation& invocation, const Parsed& parsed) {
   start_tool_logging();
   if (!parsed.has("broker-list") && parsed.get("bootstrap-server").empty()) {
@@ -282,7 +276,7 @@ int run_producer(const Invocation& invocation, const Parsed& parsed) {
   if (!parsed.has("topic")) return usage_and_die(invocation, "Missing required argument \"[topic]\"");
   const bool bootstrap_given = parsed.has("bootstrap-server") || !parsed.has("broker-list");
   const std::string servers = parsed.get(bootstrap_given ? "bootstrap-server" : "broker-list");
-  if (!is_valid_server_list(servers)) {
+  if (!check_server_list(servers)) {
     return usage_and_die(invocation, "Please provide valid host:port like host1:9091,host2:9092\n ");
   }
   if (const std::string reader = parsed.get("line-reader"); reader != "kafka.tools.ConsoleProducer$LineMessageReader" &&

@@ -163,12 +163,7 @@ std::expected<std::vector<std::pair<std::string, std::string>>, ToolError> parse
     });
   }
   KZ_RETURN_IF_ERROR(check_topic_config(checked));
-  if (auto it = map.find("message.format.version"); it != map.end()) {
-    out.line("WARNING: The configuration message.format.version=" + it->second +
-             " is specified. This configuration will be ignored if the version is newer than the "
-             "inter.broker.protocol.version specified in the broker or if the inter.broker.protocol.version is 3.0 or "
-             "newer. This configuration is deprecated and it will be removed in Apache Kafka 4.0.");
-  }
+  warn_of_message_format(out, map);
   return configs;
 }
 

@@ -16,7 +16,7 @@
 #include <string>
 #include <string_view>
 
-#include "core/admin/rebalance_run_record.h"
+#include "core/admin/throttles.h"
 #include "core/base/ids.h"
 
 namespace kz::admin {

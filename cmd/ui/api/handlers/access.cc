@@ -4,7 +4,7 @@
 #include <utility>
 
 #include <cmath>
-#include "cmd/process/random_bytes.h"
+#include "cmd/kafka_client/scram_salt.h"
 #include "cmd/ui/api/handlers/handlers.h"
 #include "core/admin/acls.h"
 #include "core/admin/credentials.h"
@@ -20,7 +20,6 @@ namespace {
 using kafka::AclOperation;
 using kafka::ResourceType;
 
-constexpr size_t kNewSaltBytes = 20;
 constexpr const char* kDefaultEntity = "<default>";
 
 // A new ACL is trimmed, as by kz acls. One to delete may have been stored with spaces.
@@ -136,7 +135,7 @@ Response change_credentials(Call& call, bool remove) {
     } else {
       const auto iterations =
           is_chosen ? static_cast<int32_t>(chosen_iterations.value_or(sasl::kScramIterationsMin)) : stored[key];
-      request.set.push_back({mechanism, iterations, password, server::random_bytes(kNewSaltBytes)});
+      request.set.push_back({mechanism, iterations, password, cmd::scram_salt()});
       after = fmt::format("a new password, iterations={}", iterations);
       command.quoted_option("--add-config",
                             shell_quote_for_display(fmt::format("{}=[iterations={},password=", key, iterations)) +

@@ -16,10 +16,6 @@ namespace {
 
 constexpr int64_t kResetTimeMaxMs = 253'402'300'799'999;  // the end of the year 9999
 
-bool is_consumer_group(const admin::ListedGroup& group) {
-  return group.protocol.empty() || group.protocol == "consumer";
-}
-
 // Returns the lag columns by group, or an "error" column.
 Task<std::map<std::string, json::object>> fetch_lag_columns(Call& call, admin::GroupSet groups) {
   std::map<std::string, json::object> columns;
@@ -121,7 +117,7 @@ Response get_groups(Call& call) {
     std::ranges::stable_partition(matching, [&](const admin::ListedGroup* group) { return page.is_filter(group->id); });
   admin::GroupSet visible;
   for (const admin::ListedGroup* group : page.slice(matching)) {
-    if (details && is_consumer_group(*group)) visible[group->id] = group->coordinator;
+    if (details && admin::is_consumer_protocol(group->protocol)) visible[group->id] = group->coordinator;
   }
   auto columns = co_await fetch_lag_columns(call, std::move(visible));
   json::array rows;
