@@ -159,3 +159,24 @@ def test_an_offline_coordinator_is_not_shown_as_no_groups(kz, tmp_path, open_tab
             expect(ui.main).not_to_contain_text("A group appears")
     finally:
         dev.stop()
+
+
+def test_an_offline_coordinator_is_not_shown_as_no_transactions(kz, tmp_path, open_tab):
+    port = kzlib.free_port()
+    dev = kzlib.Dev(kz, tmp_path, ["--brokers", 2, "--ui-port", port])
+    dev.port = kzlib.free_port(2)
+    try:
+        dev.start()
+        for topic, replicas in ("__transaction_state", "1"), ("orders", "0,1"):
+            dev.tool("topics", "create", topic, "--replica-assignment", replicas, check=0)
+        kzlib.run(kz, "dev", "stop", 1, "--data-dir", dev.data, check=0)
+        kzlib.wait_for("the offline partitions", lambda: console.Api(console.dev_url(dev)).get("")["offline"] == 2)
+        ui = open_tab(f"http://127.0.0.1:{port}/")
+        ui.requests_may_fail = True
+        expect(ui.open("transactions").main).to_contain_text("a transaction coordinator is offline")
+        expect(ui.main).to_contain_text("No known transactions")
+        hanging = ui.panel("Hanging transactions")
+        expect(hanging).to_contain_text(re.compile("could not be checked, such as .* is offline"))
+        expect(hanging).to_contain_text("No hanging transactions in the other partitions")
+    finally:
+        dev.stop()
