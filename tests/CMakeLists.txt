@@ -1,9 +1,9 @@
 find_package(doctest REQUIRED)
+# doctest uses __COUNTER__ and, with Clang, includes <ciso646>. As its options, these come after -Wpedantic.
+target_compile_options(doctest::doctest INTERFACE "$<$<CXX_COMPILER_ID:Clang>:-Wno-c2y-extensions;-Wno-cpp>")
 
 add_library(kz_test_main OBJECT unit/main.cc)
 target_link_libraries(kz_test_main PUBLIC kz_options doctest::doctest)
-# doctest uses __COUNTER__ and, with Clang, includes <ciso646>.
-target_compile_options(kz_test_main PUBLIC "$<$<CXX_COMPILER_ID:Clang>:-Wno-c2y-extensions;-Wno-cpp>")
 # Tests run in the root of the repository.
 target_compile_definitions(kz_test_main PUBLIC KZ_SOURCE_DIR=".")
 target_precompile_headers(kz_test_main PRIVATE ../core/precompiled.h <doctest/doctest.h> <filesystem> <fstream> <future>)
