@@ -86,6 +86,8 @@ Task<ZnodeResult<void>> change_znodes(client::ZkClient& zookeeper, std::vector<c
 Task<bool> znode_holds_secrets(client::ZkClient& zookeeper, std::string path);
 // Whether a cluster depends on any of these znodes.
 Task<bool> znodes_hold_metadata(client::ZkClient& zookeeper, std::vector<std::string> paths);
+inline constexpr const char* kMetadataWarning =
+    "This is Kafka's own metadata. Changing it can make topics, ACLs or the whole cluster unusable.";
 
 // The address in the brokers' zookeeper.connect can lead elsewhere from this machine, as localhost does. Returns
 // whether this ZooKeeper has the cluster with this id at the client's chroot. Use it only if it does.

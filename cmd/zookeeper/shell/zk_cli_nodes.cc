@@ -113,6 +113,9 @@ bool delete_in_batches(CliSession& session, const std::vector<std::string>& path
 CliStatus confirm_deleteall(CliSession& session, const std::string& path) {
   KZ_TRY(const auto shown, session.run(admin::list_znode_subtree, path, SIZE_MAX));
   session.console().error("ZooKeeper at " + session.server());
+  std::vector<std::string> paths;
+  for (const auto& node : shown) paths.push_back(node.path);
+  if (session.run(admin::znodes_hold_metadata, std::move(paths))) session.console().error(admin::kMetadataWarning);
   if (!ask_to(fmt::format("delete {} ({})", path, admin::subtree_state(shown)))) return cli_error("");
   KZ_TRY(const auto now, session.run(admin::list_znode_subtree, path, SIZE_MAX));
   if (admin::subtree_state(now) == admin::subtree_state(shown)) return {};

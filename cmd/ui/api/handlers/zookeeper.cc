@@ -47,8 +47,7 @@ Task<ApiResult<std::shared_ptr<client::ZkClient>>> connect_to_zookeeper(Call& ca
 
 Task<void> warn_of_metadata(Call& call, client::ZkClient& zookeeper, std::vector<std::string> paths) {
   if (!co_await admin::znodes_hold_metadata(zookeeper, std::move(paths))) co_return;
-  call.change.warnings.emplace_back(
-      "This is Kafka's own metadata. Changing it can make topics, ACLs or the whole cluster unusable.");
+  call.change.warnings.emplace_back(admin::kMetadataWarning);
 }
 
 Task<ApiResult<void>> check_editable(Call& call, client::ZkClient& zookeeper, std::string path) {
