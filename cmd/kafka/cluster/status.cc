@@ -60,7 +60,8 @@ void print_offline_replicas(Tool& tool, const admin::ClusterStatus& s) {
   tool.out.line("\nreplicas of offline partitions:");
   replicas.print(tool.out);
   if (replicated > kPartitionsShown)
-    tool.out.line(std::to_string(replicated - kPartitionsShown) + " more partitions; `kz status -o json` lists all");
+    tool.out.line(std::to_string(replicated - kPartitionsShown) + " more partitions; " +
+                  suggest({"kz", "status", "-o", "json"}) + " lists all");
 }
 
 void print_status_tables(Tool& tool, const admin::ClusterStatus& s) {
@@ -111,14 +112,15 @@ void print_status_tables(Tool& tool, const admin::ClusterStatus& s) {
     tool.out.line("");
     groups.print(tool.out);
     if (shown > kGroupsShown)
-      tool.out.line(std::to_string(shown - kGroupsShown) + " more groups have lag; `kz lag` lists all");
+      tool.out.line(std::to_string(shown - kGroupsShown) + " more groups have lag; " + suggest({"kz", "lag"}) +
+                    " lists all");
   }
 }
 
 void print_status_findings(Tool& tool, const admin::ClusterStatus& s, const Findings& problems) {
   if (!s.reassigning.empty()) {
-    tool.out.line("reassigning " + status_count(s.reassigning.size(), " partition") +
-                  ": `kz reassign-partitions --list`");
+    tool.out.line("reassigning " + status_count(s.reassigning.size(), " partition") + ": " +
+                  suggest({"kz", "reassign-partitions", "--list"}));
   }
   const auto print = [&](const Finding& finding, Tone tone, const char* prefix) {
     const RenderedFinding text = finding.render(for_target(target_words(tool.invocation, tool.options)));

@@ -139,8 +139,14 @@ void print_reset_notices(Tool& tool, const std::string& group, const admin::Grou
   const log::Logger logger("org.apache.kafka.tools.consumer.group.ConsumerGroupCommand");
   for (const admin::ClampedOffset& c : reset.clamped) {
     if (c.requested == c.limit) continue;
-    logger.warn("New offset ({}) is {} offset for topic partition {}. Value will be set to {}", c.requested,
-                c.at_end ? "higher than latest" : "lower than earliest", c.partition.text(), c.limit);
+    const std::string text =
+        fmt::format("New offset ({}) is {} offset for topic partition {}. Value will be set to {}", c.requested,
+                    c.at_end ? "higher than latest" : "lower than earliest", c.partition.text(), c.limit);
+    if (tool.invocation.by_own_name()) {
+      std::fprintf(stderr, "warning: %s\n", text.c_str());
+    } else {
+      logger.warn("{}", text);
+    }
   }
 }
 

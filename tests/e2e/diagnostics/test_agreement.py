@@ -165,6 +165,7 @@ def test_all_sources_agree_in_each_state(observed):
     kzlib.wait_for("the move", lambda: observed.api.get("topics/orders")["partitions"][0]["adding"] == [2])
     kzlib.wait_for("the console to see the move", lambda: observed.api.get("status")["reassigning_partitions"] == 1)
     observed.expect()
+    assert f"`kz reassign-partitions --list -b {observed.address}`" in observed.run("status", check=0).stdout
     assert "orders-0 needs the throttles" in observed.run("reassign-partitions", "--clear-throttles", check=1).stderr
 
     observed.run(*reassign, "--cancel", "--preserve-throttles", check=0)
