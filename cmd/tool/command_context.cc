@@ -28,6 +28,16 @@ std::optional<int> CommandContext::confirm(const std::string& action, const std:
   return 0;
 }
 
+std::optional<int> CommandContext::confirm_unchanged(const std::string& action,
+                                                     const std::function<std::string()>& basis) {
+  if (!asks() || options.has("dry-run")) return confirm(action);
+  const std::string before = basis();
+  if (const auto status = confirm(action)) return status;
+  if (basis() == before) return std::nullopt;
+  std::fputs("Someone else changed this after the question, so nothing was changed; run the command again.\n", stderr);
+  return 1;
+}
+
 bool CommandContext::asks() const { return invocation.by_own_name() && !options.has("yes") && can_ask(); }
 
 void CommandContext::print_target() {

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 #include "cmd/kafka/groups/consumer_groups.h"
 #include "cmd/kafka_client/grant_hint.h"
@@ -89,12 +90,24 @@ std::string delete_groups_action(const admin::GroupSet& groups) {
                      quoted(ids));
 }
 
+// The committed offsets that a deletion removes: those of the partitions in `only`, or all if it is null.
+std::string offsets_to_delete(Tool& tool, const admin::GroupSet& groups, const std::set<TopicPartition>* only) {
+  std::string text;
+  for (const auto& [group, offsets] : tool.session.run(admin::fetch_committed_offsets, groups)) {
+    for (const auto& [tp, offset] : offsets.value_or(admin::GroupOffsets())) {
+      if (only == nullptr || only->contains(tp)) text += fmt::format("{} {} {} ", group, tp.text(), offset);
+    }
+  }
+  return text;
+}
+
 }  // namespace
 
 std::expected<int, ToolError> delete_groups(Tool& tool) {
   KZ_TRY(const auto groups, selected_groups(tool));
   if (tool.options.has("dry-run")) KZ_RETURN_IF_ERROR(check_deletable(tool, groups));
-  if (const auto status = tool.confirm(delete_groups_action(groups))) return *status;
+  const auto basis = [&] { return offsets_to_delete(tool, groups, nullptr); };
+  if (const auto status = tool.confirm_unchanged(delete_groups_action(groups), basis)) return *status;
   const auto results = tool.session.run(admin::delete_groups, groups);
   std::vector<std::string> deleted;
   for (const auto& [group, result] : results) {
@@ -142,9 +155,9 @@ std::expected<int, ToolError> delete_group_offsets(Tool& tool) {
   KZ_TRY(const auto selection, read_topic_arguments(named));
   const auto plan = tool.session.run(admin::plan_delete_offsets, group, selection);
   if (tool.options.has("dry-run")) KZ_RETURN_IF_ERROR(tool.session.run(admin::validate_delete_offsets, plan));
-  if (const auto status = tool.confirm("delete the offsets of group '" + group + "' for " + join(named, ", "))) {
-    return *status;
-  }
+  const std::string action = "delete the offsets of group '" + group + "' for " + join(named, ", ");
+  const auto basis = [&] { return offsets_to_delete(tool, admin::group_set({group}), &plan.partitions); };
+  if (const auto status = tool.confirm_unchanged(action, basis)) return *status;
   const admin::DeletedOffsets deleted = tool.session.run(admin::delete_offsets, plan);
   const DeletionResults& results = deleted.partitions;
   const std::string problem = deletion_problem(deleted.first_error, group);

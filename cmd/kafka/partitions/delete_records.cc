@@ -31,10 +31,20 @@ Done validate_offsets(AdminSession& session, const admin::DeleteRecordsOffsets& 
   return std::unexpected(illegal_argument(valid.error().message, "use -1 to delete all records"));
 }
 
+// Keeps the records that arrive while the question is open.
+void resolve_high_watermarks(AdminSession& session, admin::DeleteRecordsOffsets& offsets) {
+  admin::ListOffsetsOptions latest;
+  for (const auto& [tp, offset] : offsets) {
+    if (offset == -1) latest.partitions.push_back(tp);
+  }
+  for (const auto& [tp, end] : session.run(admin::list_offsets, std::move(latest))) offsets[tp] = end.value_or(-1);
+}
+
 std::expected<int, ToolError> delete_records_steps(Tool& tool) {
   KZ_TRY(auto file,
          UserJson::read(tool.options.get("offset-json-file"), admin_operation("The input string is not a valid JSON")));
   KZ_TRY(auto offsets, parse_offset_file(file));
+  if (tool.asks()) resolve_high_watermarks(tool.session, offsets);
   std::string summary;
   for (const auto& [tp, offset] : offsets) {
     append_separated(summary, ", ",

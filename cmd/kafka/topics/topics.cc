@@ -150,7 +150,14 @@ std::expected<int, ToolError> run_topic_delete(Tool& tool, const TopicOptions& o
   KZ_TRY(const auto topics, existing_topics(tool, options));
   if (topics.empty()) return 0;
   const std::vector<std::string> names = admin::topic_names(topics);
-  if (const auto status = tool.confirm(delete_action_text(names))) return *status;
+  const auto topic_ids = [&] {  // a topic that is created again has another id
+    std::string ids;
+    for (const auto& [name, topic] : existing_topics(tool, options).value_or(admin::Topics())) {
+      if (topics.contains(name)) ids += name + " " + topic.id.to_string() + " ";
+    }
+    return ids;
+  };
+  if (const auto status = tool.confirm_unchanged(delete_action_text(names), topic_ids)) return *status;
   KZ_RETURN_IF_ERROR(tool.session.run(admin::delete_topics, names));
   tool.session.wait(admin::await_topics, names, 0);
   return 0;

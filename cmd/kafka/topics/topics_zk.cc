@@ -120,7 +120,12 @@ class ZkTopics {
       if (kafka::is_internal_topic(t) && (dry_run() || context_.invocation.by_own_name()))
         return internal_topic_error(t);
     }
-    if (const auto status = context_.confirm(delete_action_text(topics))) return *status;
+    const auto creations = [&] {
+      return join(topics, " ", [this](const std::string& t) {
+        return std::to_string(zk_.get(zkpath::topic(t)).value_or(admin::Znode()).stat.czxid);
+      });
+    };
+    if (const auto status = context_.confirm_unchanged(delete_action_text(topics), creations)) return *status;
     for (const auto& t : topics) {
       if (kafka::is_internal_topic(t)) return internal_topic_error(t);
       const KeeperCode code = zk_.create(zkpath::delete_topic(t), "");

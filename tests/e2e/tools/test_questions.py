@@ -135,3 +135,79 @@ def test_a_listing_keeps_its_rows_beside_an_unreadable_child(dev):
     ]
     tree = zk_cli(dev, "ls", "-R", "/listed", "-o", "json", check=1)
     assert len(json.loads(tree.stdout)) == 5 and "/listed/secret" in tree.stderr
+
+
+def answer_after(dev, home, words, change, question=QUESTION):
+    """Makes a change while the command's question is open, and then agrees. Returns the terminal."""
+    t = Terminal([dev.kz, *words], home)
+    t.expect(question)
+    change()
+    t.type("y\r")
+    return t
+
+
+@pytest.mark.parametrize("through_zookeeper", [False, True])
+def test_a_topic_that_is_created_again_is_not_deleted(dev, topic, tmp_path, through_zookeeper):
+    def recreate():
+        dev.tool("topics", "delete", topic, check=0)
+        kzlib.wait_for("the new topic", lambda: dev.tool("topics", "create", topic).returncode == 0)
+
+    dev.create_topic(topic)
+    target = ["--zookeeper", dev.zookeeper] if through_zookeeper else ["-b", dev.bootstrap]
+    words = ["topics", "--delete", "--topic", topic, *target]
+    t = answer_after(dev, tmp_path, words, recreate)
+    assert t.end() == 1 and "nothing was changed" in t.text
+    assert answer_after(dev, tmp_path, words, lambda: dev.tool("topics", "describe", topic, check=0)).end() == 0
+
+
+def test_records_that_arrive_during_the_question_stay(dev, topic, tmp_path):
+    dev.create_topic(topic)
+    dev.tool("produce", topic, "-p", 0, input="a\nb\n", check=0)
+    (file := tmp_path / "offsets.json").write_text(
+        json.dumps({"partitions": [dict(topic=topic, partition=0, offset=-1)]})
+    )
+    words = ["delete-records", "--offset-json-file", file, "-b", dev.bootstrap]
+    t = answer_after(
+        dev,
+        tmp_path,
+        words,
+        lambda: dev.tool("produce", topic, "-p", 0, input="c\n", check=0),
+        r"\(before 2\)" + QUESTION,
+    )
+    assert t.end() == 0 and dev.tool("consume", topic, check=0).stdout == "c\n"
+
+
+@pytest.mark.parametrize("action", ["--delete", "--delete-offsets"])
+def test_an_offset_that_is_committed_during_the_question_stays(dev, topic, tmp_path, action):
+    def consume():
+        return dev.tool("consume", topic, "-g", topic, "-n", 1, check=0).stdout
+
+    dev.create_topic(topic)
+    dev.tool("produce", topic, "-p", 0, input="a\nb\nc\n", check=0)
+    consume()
+    words = [
+        "consumer-groups",
+        action,
+        "--group",
+        topic,
+        *["--topic", topic] * (action != "--delete"),
+        "-b",
+        dev.bootstrap,
+    ]
+    t = answer_after(dev, tmp_path, words, consume)
+    assert t.end() == 1 and "nothing was changed" in t.text and consume() == "c\n"
+    assert answer_after(dev, tmp_path, words, lambda: None).end() == 0 and consume() == "a\n"
+
+
+def test_deleteall_warns_of_kafkas_metadata(dev, tmp_path):
+    t = Terminal([dev.kz, "zk-cli", "-server", dev.zookeeper, "deleteall", "/brokers"], tmp_path)
+    t.expect("Kafka's own metadata.*" + QUESTION)
+    t.type("n\r")
+    assert t.end() == 1
+
+
+def test_a_reset_past_the_end_warns_without_a_java_class(dev, topic):
+    dev.create_topic(topic)
+    words = "--reset-offsets", "--group", topic, "--topic", topic, "--to-offset", 5, "--dry-run"
+    stderr = dev.tool("consumer-groups", *words, check=0).stderr
+    assert "warning: New offset (5) is higher than latest" in stderr and "org.apache" not in stderr
