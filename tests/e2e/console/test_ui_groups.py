@@ -70,7 +70,7 @@ def assert_lag_everywhere(cluster, api, group, lag):
     assert of(printed(cluster, "lag")) == [lag]
     assert of(printed(cluster, "status")["groups"]) == [lag]
     assert api.get("group", group=group)["lag"] == lag
-    assert of(api.get("groups", details=True, sort="lag")["items"]) == [lag]
+    kzlib.wait_for("the list", lambda: of(api.get("groups", details=True, sort="lag")["items"]) == [lag])
     kzlib.wait_for("the topic's page", lambda: of(api.get(f"topics/{group}/groups")) == [lag])
     kzlib.wait_for("the overview", lambda: of(api.get("status")["groups"]) == [lag])
     with console.Console(cluster.kz, cluster.dir / group, "-b", cluster.bootstrap) as fresh:
