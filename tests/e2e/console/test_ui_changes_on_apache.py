@@ -113,9 +113,9 @@ def test_access_and_broker_settings(api, topic):
     change(api, "delete-user", user, listed("users", "key"), [])
     change(api, "quotas", {"user": topic, "set": {"producer_byte_rate": 1e6}}, listed("quotas", "value"), [1e6])
     change(api, "quotas", {"user": topic, "delete": ["producer_byte_rate"]}, listed("quotas", "value"), [])
-    threads = {"log.cleaner.threads": "2"}
-    change(api, "brokers/0/config", {"set": threads}, lambda: overrides(api, "brokers/0"), threads)
-    change(api, "brokers/0/config", {"delete": list(threads)}, lambda: overrides(api, "brokers/0"), {})
+    limit = {"max.connections.per.ip": "1000"}
+    change(api, "brokers/0/config", {"set": limit}, lambda: overrides(api, "brokers/0"), limit)
+    change(api, "brokers/0/config", {"delete": list(limit)}, lambda: overrides(api, "brokers/0"), {})
 
 
 def test_a_transaction_is_aborted(servers, api, topic):

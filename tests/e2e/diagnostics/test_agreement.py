@@ -204,6 +204,7 @@ def test_all_sources_agree_in_each_state(observed):
 def test_the_throttle_of_a_broker_that_died_during_a_decommission(observed):
     target = observed.cluster.brokers[2]
     words = "decommission", "1", "--throttle", "1024", "--stall-timeout", "3s", "-b", observed.address
+    words += "--max-disk-usage", "100"  # the test machine's disk may be nearly full
     with contextlib.ExitStack() as stack:
         decommission = stack.enter_context(subprocess.Popen([observed.kz, *words], stdout=subprocess.DEVNULL))
         stack.callback(decommission.kill)
