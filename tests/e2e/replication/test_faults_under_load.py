@@ -14,7 +14,7 @@ import pytest
 import kzlib
 from kzlib.kafka.cluster import SHORT_SESSION, Cluster
 from kzlib.kafka.load import Load
-from kzlib.kafka.transactions import FIND_COORDINATOR_AGAIN
+from kzlib.kafka.transactions import FIND_COORDINATOR_AGAIN, send_offsets
 
 TOPIC, COPY, PARTITIONS = "numbers", "copy", 3
 SMALL_BATCHES = {"batch.size": 4000}  # they must fit the small segments
@@ -67,10 +67,8 @@ class RestartingCopier:
                 for record in records:
                     producer.produce(COPY, record.value(), partition=record.partition())
                 ends = {record.partition(): record.offset() + 1 for record in records}
-                producer.send_offsets_to_transaction(
-                    [confluent_kafka.TopicPartition(TOPIC, p, end) for p, end in ends.items()],
-                    consumer.consumer_group_metadata(),
-                    kzlib.LIMIT,
+                send_offsets(
+                    producer, [confluent_kafka.TopicPartition(TOPIC, p, end) for p, end in ends.items()], consumer
                 )
                 producer.commit_transaction(kzlib.LIMIT)
                 self.commits += 1

@@ -1,6 +1,7 @@
 """Transactional librdkafka clients, and checks of what read_committed consumers see."""
 
 import contextlib
+import queue
 import signal
 import threading
 
@@ -13,7 +14,8 @@ FAULT_CONFIG = {"transaction.timeout.ms": 10000}  # also limits the wait for a p
 # For producers that send offsets. librdkafka 2.16 drops a broker that is down. If that was the group coordinator,
 # send_offsets_to_transaction() ignores its timeout and waits until some connection changes its state, as an idle one
 # now does. Source: https://github.com/confluentinc/librdkafka/issues/5511
-FIND_COORDINATOR_AGAIN = {"connections.max.idle.ms": 5000}
+# It also drops all brokers when none is reachable, unless it may not return to the bootstrap servers.
+FIND_COORDINATOR_AGAIN = {"connections.max.idle.ms": 5000, "metadata.recovery.strategy": "none"}
 
 
 def producer(bootstrap, transactional_id, **config):
@@ -29,6 +31,26 @@ def producer(bootstrap, transactional_id, **config):
     )
     p.init_transactions(kzlib.LIMIT)
     return p
+
+
+def send_offsets(p, offsets, c):
+    """Like p.send_offsets_to_transaction(), with a timeout that holds; see FIND_COORDINATOR_AGAIN. After it, the caller
+    must replace the producer, as after any other error."""
+    outcome, group = queue.SimpleQueue(), c.consumer_group_metadata()
+
+    def send():
+        try:
+            outcome.put(p.send_offsets_to_transaction(offsets, group, kzlib.LIMIT))
+        except BaseException as error:
+            outcome.put(error)
+
+    threading.Thread(target=send, daemon=True).start()
+    try:
+        error = outcome.get(timeout=kzlib.LIMIT / 4)
+    except queue.Empty:
+        error = confluent_kafka.KafkaException(confluent_kafka.KafkaError(confluent_kafka.KafkaError._TIMED_OUT))
+    if error:
+        raise error
 
 
 def committed_records(bootstrap, topic, partition, last=None):
@@ -184,7 +206,7 @@ class Copier(ClientThread):
                     for m in messages:
                         p.produce(self.target, m.value() + b"!", partition=m.partition())
                     read = {m.partition(): TopicPartition(self.source, m.partition(), m.offset() + 1) for m in messages}
-                    p.send_offsets_to_transaction(list(read.values()), c.consumer_group_metadata(), kzlib.LIMIT)
+                    send_offsets(p, list(read.values()), c)
                     self.finish(c, p)
                     self.done += 1
 
