@@ -92,7 +92,7 @@ target_compile_options(kz_options INTERFACE
   # Assertion messages and debug information must not depend on where the sources are.
   -ffile-prefix-map=${PROJECT_SOURCE_DIR}/=)
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-  # GCC 12 wrongly reports values in std::expected as uninitialized, and takes the sources in a unity build for headers.
+  # GCC wrongly reports values in std::expected as uninitialized, and takes the sources in a unity build for headers.
   target_compile_options(kz_options INTERFACE -Wno-maybe-uninitialized -Wno-subobject-linkage)
   # Designated initializers may omit fields.
   target_compile_options(kz_options INTERFACE -Wno-missing-field-initializers)
