@@ -29,10 +29,11 @@ std::optional<int> CommandContext::confirm(const std::string& action, const std:
 }
 
 std::optional<int> CommandContext::confirm_unchanged(const std::string& action,
-                                                     const std::function<std::string()>& basis) {
-  if (!asks() || options.has("dry-run")) return confirm(action);
+                                                     const std::function<std::string()>& basis,
+                                                     const std::vector<std::string>& warnings) {
+  if (!asks() || options.has("dry-run")) return confirm(action, warnings);
   const std::string before = basis();
-  if (const auto status = confirm(action)) return status;
+  if (const auto status = confirm(action, warnings)) return status;
   if (basis() == before) return std::nullopt;
   std::fputs("Someone else changed this after the question, so nothing was changed; run the command again.\n", stderr);
   return 1;

@@ -25,7 +25,8 @@ struct CommandContext {
   // nullopt to proceed. The warnings precede the action or the question.
   std::optional<int> confirm(const std::string& action, const std::vector<std::string>& warnings = {});
   // Like confirm(). If it asks, it also stops the tool unless `basis` returns the same before and after the question.
-  std::optional<int> confirm_unchanged(const std::string& action, const std::function<std::string()>& basis);
+  std::optional<int> confirm_unchanged(const std::string& action, const std::function<std::string()>& basis,
+                                       const std::vector<std::string>& warnings = {});
   // Whether confirm() asks, unless this is a dry run.
   bool asks() const;
   // Prints the context and the cluster that a question is about. Does nothing under Apache's script names.

@@ -132,7 +132,8 @@ class ZkConfigs {
     const auto type = r_.type() == "topics" ? kafka::config_resource::kTopic : kafka::config_resource::kBroker;
     const auto warnings = admin::data_loss_warnings(type, stored, configs);
     if (!warnings.empty() || context_.options.has("dry-run")) {
-      if (const auto status = context_.confirm(planned_changes(r_, stored), warnings)) return *status;
+      const auto basis = [&] { return zk_.content(zkpath::config(entity.root.type, entity.path())).value_or(""); };
+      if (const auto status = context_.confirm_unchanged(planned_changes(r_, stored), basis, warnings)) return *status;
     }
     KZ_RETURN_IF_ERROR(zk_.change_config(entity.root.type, entity.path(), stored, configs));
     context_.print_notice("Completed updating config for entity: " + entity.text() + ".");

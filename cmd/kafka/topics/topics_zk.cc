@@ -254,7 +254,9 @@ class ZkTopics {
     KZ_RETURN_IF_ERROR(check_topic_config(map, stored));
     const auto warnings = admin::data_loss_warnings(kafka::config_resource::kTopic, stored, map);
     if (dry_run() || !warnings.empty()) {
-      if (const auto status = context_.confirm("change the configuration of topic " + t, warnings)) return *status;
+      const auto basis = [&] { return zk_.content(zkpath::config("topics", t)).value_or(""); };
+      const std::string action = "change the configuration of topic " + t;
+      if (const auto status = context_.confirm_unchanged(action, basis, warnings)) return *status;
     }
     KZ_RETURN_IF_ERROR(zk_.change_config("topics", t, stored, map));
     out_.line("Updated config for topic " + t + ".");

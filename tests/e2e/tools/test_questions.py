@@ -211,3 +211,11 @@ def test_a_reset_past_the_end_warns_without_a_java_class(dev, topic):
     words = "--reset-offsets", "--group", topic, "--topic", topic, "--to-offset", 5, "--dry-run"
     stderr = dev.tool("consumer-groups", *words, check=0).stderr
     assert "warning: New offset (5) is higher than latest" in stderr and "org.apache" not in stderr
+
+
+@pytest.mark.parametrize("tool, option", [("configs", "--add-config"), ("topics", "--config")])
+def test_a_setting_that_changes_during_a_question_through_zookeeper_stays(dev, topic, tmp_path, tool, option):
+    dev.create_topic(topic)
+    words = [tool, "--zookeeper", dev.zookeeper, "--alter", "--topic", topic, option, "retention.ms=7"]
+    t = answer_after(dev, tmp_path, words, lambda: dev.tool("configs", "set", topic, "retention.ms=-1", check=0))
+    assert t.end() == 1 and "nothing was changed" in t.text and overrides(dev, topic) == {"retention.ms": "-1"}
