@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import re
 
 import confluent_kafka
 import pytest
@@ -131,11 +132,22 @@ def test_a_deletion_conflicts_with_a_later_commit_and_can_be_applied_again(clust
     body = {"groups": [topic]} if path == "delete-groups" else {"group": topic, "topic": topic}
     outdated = {**body, **api.post(path, body, dry_run=True)["apply"]}
     commit(api, topic, 2)
-    assert "was 1 and is now 2" in api.error(path, outdated)["message"]
+    assert re.search(r"\b1 and is now .*\b2$", api.error(path, outdated)["message"])
     plan = {**body, **api.post(path, body, dry_run=True)["apply"]}
     for _ in range(2):
         api.post(path, plan)
         assert api.error(path, body, dry_run=True)["code"] == "not_found"
+
+
+@pytest.mark.parametrize("later", [(0, 0), (3, 1)])
+def test_the_deletion_of_a_group_notices_each_offset(cluster, api, topic, later):
+    fill(cluster, topic, 5, partitions=2)
+    cluster.tool("produce", topic, "-p", 0, input="record\n" * 5, check=0)
+    commit(api, topic, 2)
+    outdated = {"groups": [topic], **api.post("delete-groups", {"groups": [topic]}, dry_run=True)["apply"]}
+    for partition, offset in enumerate(later):
+        commit(api, topic, offset, partitions=[partition])
+    assert api.error("delete-groups", outdated)["code"] == "conflict" and committed(api, topic) == list(later)
 
 
 def test_a_group_behind_an_open_transaction(cluster, api, topic):

@@ -9,6 +9,7 @@
 #include "core/admin/record_lag.h"
 #include "core/broker/topic_name.h"
 #include "core/kafka/internal_topics.h"
+#include "core/text/join.h"
 #include "core/text/text.h"
 
 namespace kz::cmd::ui {
@@ -90,6 +91,17 @@ void add_target_option(ShellCommand& command, const admin::ResetTarget& target) 
   } else {
     command.word(target.kind == kEarliest ? "--to-earliest" : "--to-latest");
   }
+}
+
+// Stays short for any number of partitions.
+std::string offsets_state(const admin::AdminResult<admin::GroupOffsets>& offsets) {
+  if (!offsets) return "unknown";
+  if (offsets->empty()) return "none";
+  std::vector<std::string> items;
+  for (const auto& [tp, offset] : *offsets) items.push_back(fmt::format("{} at {}", tp.text(), offset));
+  std::ranges::sort(items);
+  if (items.size() == 1) return items.front();
+  return fmt::format("{} offsets with the checksum {:x}", items.size(), std::hash<std::string>()(join(items, ",")));
 }
 
 }  // namespace
@@ -293,9 +305,7 @@ Response delete_groups(Call& call) {
   const admin::GroupSet groups = admin::group_set(names);
   auto fetched = co_await admin::fetch_committed_offsets(call.client(), groups);
   for (const std::string& name : names) {
-    uint64_t sum = 0;
-    for (const auto& entry : fetched[name].value_or(admin::GroupOffsets())) sum += static_cast<uint64_t>(entry.second);
-    KZ_CO_RETURN_IF_ERROR(call.based_on("the sum of the offsets of group " + name, std::to_string(sum), "0"));
+    KZ_CO_RETURN_IF_ERROR(call.based_on("the position of group " + name, offsets_state(fetched[name]), "none"));
     call.change.add(name, "the group and its committed offsets", std::nullopt);
     command.option("--group", name);
   }
