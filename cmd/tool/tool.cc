@@ -149,6 +149,13 @@ std::string Tool::with_suggestion(Missing kind, std::string hint_text) {
   return hint_text;
 }
 
+std::string Tool::topic_ids(const std::vector<std::string>& names) {
+  const admin::Topics all = session.run(admin::list_topics).value_or(admin::Topics());
+  std::string ids;
+  for (const std::string& name : names) ids += (all.contains(name) ? all.at(name).id.to_string() : "none") + " ";
+  return ids;
+}
+
 void Tool::hint_once(const std::string& text) {
   if (!text.empty() && printed_hints_.insert(text).second) hint(text);
 }

@@ -31,6 +31,9 @@ class Tool : public CommandContext {
   // Returns the text for a failed item of a list, as Apache's tools print it. Passes its hint to hint_once().
   std::string item_error(const admin::AdminError& error);
 
+  // A basis for confirm_unchanged(): a topic that is created again has another id. Queries the brokers.
+  std::string topic_ids(const std::vector<std::string>& names);
+
   AdminSession& session;
 
  private:

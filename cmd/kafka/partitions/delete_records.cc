@@ -32,26 +32,33 @@ Done validate_offsets(AdminSession& session, const admin::DeleteRecordsOffsets& 
 }
 
 // Keeps the records that arrive while the question is open.
-void resolve_high_watermarks(AdminSession& session, admin::DeleteRecordsOffsets& offsets) {
+Done resolve_high_watermarks(AdminSession& session, admin::DeleteRecordsOffsets& offsets) {
   admin::ListOffsetsOptions latest;
   for (const auto& [tp, offset] : offsets) {
     if (offset == -1) latest.partitions.push_back(tp);
   }
-  for (const auto& [tp, end] : session.run(admin::list_offsets, std::move(latest))) offsets[tp] = end.value_or(-1);
+  for (const auto& [tp, end] : session.run(admin::list_offsets, std::move(latest))) {
+    if (!end) return std::unexpected(end.error());
+    offsets[tp] = *end;
+  }
+  return {};
 }
 
 std::expected<int, ToolError> delete_records_steps(Tool& tool) {
   KZ_TRY(auto file,
          UserJson::read(tool.options.get("offset-json-file"), admin_operation("The input string is not a valid JSON")));
   KZ_TRY(auto offsets, parse_offset_file(file));
-  if (tool.asks()) resolve_high_watermarks(tool.session, offsets);
+  if (tool.asks()) KZ_RETURN_IF_ERROR(resolve_high_watermarks(tool.session, offsets));
+  std::vector<std::string> topics;
   std::string summary;
   for (const auto& [tp, offset] : offsets) {
+    topics.push_back(tp.topic);
     append_separated(summary, ", ",
                      tp.text() + (offset == -1 ? std::string(" (all)") : " (before " + std::to_string(offset) + ")"));
   }
   if (tool.options.has("dry-run")) KZ_RETURN_IF_ERROR(validate_offsets(tool.session, offsets));
-  if (const auto status = tool.confirm("delete records of " + summary)) return *status;
+  const auto topic_ids = [&] { return tool.topic_ids(topics); };
+  if (const auto status = tool.confirm_unchanged("delete records of " + summary, topic_ids)) return *status;
   const bool classic = tool.format == Format::kClassic;
   if (classic) tool.out.line("Executing records delete operation");
   tool.out.flush();

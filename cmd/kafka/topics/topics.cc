@@ -150,13 +150,7 @@ std::expected<int, ToolError> run_topic_delete(Tool& tool, const TopicOptions& o
   KZ_TRY(const auto topics, existing_topics(tool, options));
   if (topics.empty()) return 0;
   const std::vector<std::string> names = admin::topic_names(topics);
-  const auto topic_ids = [&] {  // a topic that is created again has another id
-    std::string ids;
-    for (const auto& [name, topic] : existing_topics(tool, options).value_or(admin::Topics())) {
-      if (topics.contains(name)) ids += name + " " + topic.id.to_string() + " ";
-    }
-    return ids;
-  };
+  const auto topic_ids = [&] { return tool.topic_ids(names); };
   if (const auto status = tool.confirm_unchanged(delete_action_text(names), topic_ids)) return *status;
   KZ_RETURN_IF_ERROR(tool.session.run(admin::delete_topics, names));
   tool.session.wait(admin::await_topics, names, 0);

@@ -219,3 +219,19 @@ def test_a_setting_that_changes_during_a_question_through_zookeeper_stays(dev, t
     words = [tool, "--zookeeper", dev.zookeeper, "--alter", "--topic", topic, option, "retention.ms=7"]
     t = answer_after(dev, tmp_path, words, lambda: dev.tool("configs", "set", topic, "retention.ms=-1", check=0))
     assert t.end() == 1 and "nothing was changed" in t.text and overrides(dev, topic) == {"retention.ms": "-1"}
+
+
+def test_the_records_of_a_topic_that_is_created_during_the_question_stay(dev, topic, tmp_path):
+    def create():
+        dev.tool("topics", "delete", topic, "--if-exists", check=0)
+        kzlib.wait_for("the new topic", lambda: dev.tool("topics", "create", topic).returncode == 0)
+        dev.tool("produce", topic, "-p", 0, input="a\n", check=0)
+
+    file = tmp_path / "offsets.json"
+    file.write_text(json.dumps({"partitions": [dict(topic=topic, partition=0, offset=-1)]}))
+    words = ["delete-records", "--offset-json-file", file, "-b", dev.bootstrap]
+    missing = Terminal([dev.kz, *words], tmp_path)
+    assert missing.end() == 1 and "[y/N]" not in missing.text
+    create()
+    assert answer_after(dev, tmp_path, words, create).end() == 1
+    assert dev.tool("consume", topic, check=0).stdout == "a\n"
