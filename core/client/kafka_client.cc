@@ -70,7 +70,14 @@ BrokerId KafkaClient::pick_node() {
   if (known) {
     for (const auto& [id, n] : cluster_.nodes) ids.push_back(id);
   }
+  // The brokers may have moved (KIP-899). A bootstrap address that hangs must not delay those that return.
+  const bool lost = known && std::ranges::all_of(ids, [this](BrokerId id) {
+                      if (connections_.ready(id)) return false;
+                      const ConnectionState state = connections_.state(id);
+                      return state.failure && !(state.responded && state.stage == ConnectionLoss::Stage::kReady);
+                    });
   for (size_t i = 0; i < config_.bootstrap.size(); ++i) {
+    if (lost) connections_.connect(bootstrap_id(i));
     if (!known || connections_.ready(bootstrap_id(i))) ids.push_back(bootstrap_id(i));
   }
   return connections_.least_loaded(ids).value_or(kNoNode);

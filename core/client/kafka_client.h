@@ -56,7 +56,8 @@ class KafkaClient {
     connections_.send_versioned<Req, Resp>(node, std::move(make), options, std::move(done));
   }
   BrokerConnections& connections() { return connections_; }
-  // Returns the least loaded node, or kNoNode if all nodes are backing off.
+  // Returns the least loaded node, or kNoNode if all nodes are backing off. If no known broker can be reached, it
+  // connects to the bootstrap servers again.
   BrokerId pick_node();
 
   const Cluster& cluster() const { return cluster_; }
