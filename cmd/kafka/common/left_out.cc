@@ -32,6 +32,12 @@ void LeftOut::report(Tool& tool, const char* what, BrokerId broker, const admin:
              tool.item_error(error));
 }
 
+void LeftOut::report(Tool& tool, const std::string& what, const std::string& why) {
+  other_ = true;
+  tool.out.flush();
+  fmt::print(stderr, "kz {}: left out {}: {}\n", tool.invocation.command->name, what, why);
+}
+
 admin::AdminResult<std::vector<admin::ListedGroup>> LeftOut::list_groups(Tool& tool,
                                                                          admin::ListConsumerGroupsOptions options) {
   admin::BrokerErrors silent;

@@ -23,14 +23,19 @@ class LeftOut {
   void report(Tool& tool, const admin::GroupLags& lags);
   // Reports a broker that does not respond. `what` is its part of the result, such as "the groups".
   void report(Tool& tool, const char* what, BrokerId broker, const admin::AdminError& error);
+  // Reports another part of the result.
+  void report(Tool& tool, const std::string& what, const std::string& why);
+  // Counts a part whose absence has already been logged.
+  void add_logged() { other_ = true; }
   // Lists the consumer groups. Under `kz COMMAND`, reports and skips the brokers that do not respond.
   admin::AdminResult<std::vector<admin::ListedGroup>> list_groups(Tool& tool, admin::ListConsumerGroupsOptions options);
-  bool any() const { return !partitions_.empty() || !brokers_.empty(); }
+  bool any() const { return !partitions_.empty() || !brokers_.empty() || other_; }
 
  private:
   std::set<TopicPartition> partitions_;
   std::set<BrokerId> brokers_;
   std::set<std::string> hints_;
+  bool other_ = false;
 };
 
 }  // namespace kz::cmd

@@ -389,6 +389,9 @@ int run_consumer(const Invocation& invocation, const Parsed& parsed) {
                   strict_exit(invocation) ? 1 : 0);
   SilenceHint silence(source, *kafka_client, connector_options(*config), plan, *group);
   int status = printer.run(silence);
+  source.runtime().on_reactor([&] {
+    if (source.consumer().has_skipped() && strict_exit(invocation)) status = 1;
+  });
   source.stop();
   if (const auto commit = source.last_commit(); !commit) {
     logger().error("{}", commit.error().text());

@@ -143,6 +143,9 @@ Done consume_in_group(Tool& tool, const std::vector<std::string>& topics, const 
         break;
     }
   }
+  source.runtime().on_reactor([&] {
+    if (source.consumer().has_skipped()) left_out.add_logged();
+  });
   source.stop();
   KZ_RETURN_IF_ERROR(result);
   // finish_output() reports the other write errors. Ctrl-C ends the reader of the pipe too.

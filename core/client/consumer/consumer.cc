@@ -18,6 +18,8 @@ constexpr Duration kCoordinatorWaitMax = ms(5000);
 // A coordinator soon learns of a new topic. If it still does not know the topic after this time, the topic was deleted.
 constexpr Duration kUnknownTopicWaitMax = ms(1000);
 constexpr int16_t kFirstFetchById = 13;
+// A topic cannot be deleted, created and filled between two fetches that are closer together.
+constexpr Duration kRecreationTimeMin = ms(100);
 
 using FetchedTopicNames = std::vector<std::pair<kafka::Uuid, std::string>>;
 
@@ -291,7 +293,11 @@ void Consumer::fetch(BrokerId node, const std::vector<TopicPartition>& list) {
   std::map<TopicPartition, std::pair<uint64_t, Offset>> requested;
   std::map<std::string, size_t> index;
   FetchedTopicNames names;
-  bool by_id = true;
+  const auto versions = client_.connections().versions(node, kafka::FetchRequest::kApiKey);
+  const bool by_id = versions && versions->max >= kFirstFetchById && std::ranges::all_of(list, [&](const auto& tp) {
+                       const TopicInfo* topic = client_.cluster().topic(tp.topic);
+                       return topic != nullptr && !topic->id.is_zero();
+                     });
   // The broker fills the response in request order, so rotate the partitions for fairness.
   const size_t first = rotate_++ % list.size();
   for (size_t i = 0; i < list.size(); ++i) {
@@ -300,7 +306,6 @@ void Consumer::fetch(BrokerId node, const std::vector<TopicPartition>& list) {
     const TopicInfo* topic = client_.cluster().topic(tp.topic);
     const kafka::Uuid id = topic != nullptr ? topic->id : kafka::Uuid{};
     if (p.topic_id.is_zero()) p.topic_id = id;
-    by_id = by_id && !id.is_zero();
     auto [it, fresh] = index.emplace(tp.topic, request.topics.size());
     if (fresh) {
       request.topics.push_back({.topic = tp.topic, .topic_id = p.topic_id});
@@ -311,7 +316,8 @@ void Consumer::fetch(BrokerId node, const std::vector<TopicPartition>& list) {
     part.current_leader_epoch = leader_epoch(tp);
     part.last_fetched_epoch = p.epochs.before(p.position);
     if (p.needs_leader) request.rack_id.clear();  // otherwise the leader names the follower again and checks nothing
-    part.fetch_offset = p.position;
+    p.checks_recreation = !by_id && p.recreation.is_due(p.position, now());
+    part.fetch_offset = p.position - (p.checks_recreation ? 1 : 0);
     part.partition_max_bytes = config_.max_partition_fetch_bytes;
     requested[tp] = {p.generation, p.position};
   }
@@ -320,17 +326,17 @@ void Consumer::fetch(BrokerId node, const std::vector<TopicPartition>& list) {
   SendOptions options;
   options.min_version = 4;
   options.max_version = by_id ? kFirstFetchById : kFirstFetchById - 1;
-  auto on_response = [this, node, asked = std::move(requested), topics = std::move(names)](
+  auto on_response = [this, node, asked = std::move(requested), topics = std::move(names), sent = now()](
                          Result<kafka::FetchResponse> response, int16_t version) mutable {
     fetching_[node] = false;
     if (response && version >= kFirstFetchById) name_fetched_topics(*response, topics);
-    on_fetch(std::move(asked), node, std::move(response));
+    on_fetch(std::move(asked), node, sent, std::move(response));
   };
   client_.send_versioned<kafka::FetchRequest, kafka::FetchResponse>(
       node, std::bind_front(fetch_for_version, std::move(request)), options, lifetime_.guard(std::move(on_response)));
 }
 
-void Consumer::on_fetch(std::map<TopicPartition, std::pair<uint64_t, Offset>> requested, BrokerId node,
+void Consumer::on_fetch(std::map<TopicPartition, std::pair<uint64_t, Offset>> requested, BrokerId node, TimePoint sent,
                         Result<kafka::FetchResponse> response) {
   if (!response) {
     if (response.error().code == Errc::kUnsupportedVersion) {
@@ -358,11 +364,39 @@ void Consumer::on_fetch(std::map<TopicPartition, std::pair<uint64_t, Offset>> re
           it->second.revoked || it->second.stage != Stage::kFetching || it->second.position != was->second.second) {
         continue;
       }
-      on_fetched(tp, it->second, node, data);
+      if (passes_recreation_check(tp, it->second, data, sent)) on_fetched(tp, it->second, node, data);
       if (alive.expired() || failed_) return;
     }
   }
   pump();
+}
+
+// Returns false if the check has used up the response.
+bool Consumer::passes_recreation_check(const TopicPartition& tp, Partition& p,
+                                       const kafka::FetchResponse::PartitionData& data, TimePoint sent) {
+  using Log = RecreationCheck::Log;
+  const Bytes records = data.records.slice().bytes();
+  const Log log = p.checks_recreation ? p.recreation.judge(records) : Log::kSame;
+  // Retention may have deleted just the last batch.
+  if (log == Log::kOfNewLeader || (p.checks_recreation && data.error_code == ErrorCode::kOffsetOutOfRange)) {
+    p.recreation = {};
+    return false;
+  }
+  if (log == Log::kRecreated) {
+    // Kafka 2.8 and 3.0 have the ids in their metadata, where check_topics() finds the new one.
+    if (p.topic_id.is_zero()) on_recreation(tp, p, {});
+    p.not_before = now() + ms(config_.retry_backoff_ms);
+    client_.request_metadata();
+    return false;
+  }
+  if (data.error_code != ErrorCode::kNone) p.recreation.on_error();
+  if (data.error_code != ErrorCode::kNone || (p.checks_recreation && records.empty())) return true;
+
+  const bool only_repeats = p.checks_recreation && end_of_records(records, p.position) == p.position;
+  // A response may have waited in the socket while this process was stopped.
+  const TimePoint seen = only_repeats ? now() : std::min(now(), sent + ms(config_.fetch_max_wait_ms));
+  p.recreation.add(records, seen + kRecreationTimeMin);
+  return !only_repeats;
 }
 
 void Consumer::on_fetched(const TopicPartition& tp, Partition& p, BrokerId node,
@@ -560,6 +594,8 @@ void Consumer::arm_auto_commit() {
 void Consumer::seek(Partition& p, GroupMember::Position position) {
   p.stage = Stage::kFetching;
   p.position = position.offset;
+  p.out_of_range = false;
+  p.recreation = {};
   p.epochs.restart(position.offset, position.epoch);
   p.generation = next_generation_++;
 }
@@ -572,6 +608,19 @@ void Consumer::on_out_of_range(const TopicPartition& tp, Partition& p) {
   }
   log_.info("Fetch position {} is out of range for partition {}, resetting offset", p.position, tp.text());
   reset(tp, p);
+  p.out_of_range = true;
+}
+
+// A move back to the start of a log that has become shorter skips nothing.
+void Consumer::report_skipped(const TopicPartition& tp, const Partition& p, Offset to) {
+  const bool to_end = p.reset_to == kafka::ListOffsetsRequest::kLatest;
+  if (!p.out_of_range || (to_end ? to == 0 || to == p.position : to <= p.position)) return;
+  has_skipped_ = true;
+  if (to_end) {
+    return log_.error("Left out records of {}: offset {} is not in the log, and auto.offset.reset=latest moves to {}",
+                      tp.text(), p.position, to);
+  }
+  log_.error("Left out offsets {} to {} of {}: they were deleted before they were read", p.position, to - 1, tp.text());
 }
 
 // Every record of the new topic is newer than the consumer's position, so none is skipped, whatever the reset policy.
@@ -582,6 +631,7 @@ void Consumer::on_recreation(const TopicPartition& tp, Partition& p, kafka::Uuid
   reset(tp, p);
   p.reset_to = kafka::ListOffsetsRequest::kEarliest;
   p.topic_id = topic_id;
+  p.out_of_range = false;
 
   // No offset of the old topic may be committed for the new one, and one that has been must be replaced.
   p.generation = next_generation_++;
@@ -723,6 +773,7 @@ void Consumer::request_offset_resets() {
             const auto result = results.find(tp);
             if (result != results.end()) p.last_error = result->second.first;
             if (result != results.end() && result->second.first == ErrorCode::kNone && result->second.second >= 0) {
+              report_skipped(tp, p, result->second.second);
               seek(p, {result->second.second});
               // Auto-commit this position even if no record arrives. Otherwise the group's next run would reset to
               // "latest" again and skip the records written in between. Manual commits cover only consumed records,

@@ -24,6 +24,7 @@
 #include "core/client/consumer/group_member.h"
 #include "core/client/consumer/leader_epochs.h"
 #include "core/client/consumer/record_reader.h"
+#include "core/client/consumer/recreation_check.h"
 #include "core/client/kafka_client.h"
 #include "core/kafka/message/fetch.h"
 
@@ -92,6 +93,9 @@ class Consumer {
   // After close(): why its commit failed, or kNone. After a failure, the group gets released records again.
   kafka::ErrorCode close_error() const { return close_error_; }
 
+  // Whether it has moved past unread offsets, because its position was out of range. It logs each such move.
+  bool has_skipped() const { return has_skipped_; }
+
   std::vector<TopicPartition> assignment() const;
   // Whether the group's assignment is in effect, and no rebalance is in progress.
   bool stable() const { return group_ && group_->stable(); }
@@ -110,6 +114,9 @@ class Consumer {
     bool revoked = false;            // waits for the application and the last commit
     int64_t reset_to = 0;            // the timestamp for ListOffsets
     Offset position = 0;
+    bool out_of_range = false;  // the reset replaces `position`
+    RecreationCheck recreation;
+    bool checks_recreation = false;  // the fetch in flight starts before `position`
     kafka::Uuid topic_id;  // of the log that the offsets refer to; zero until the first fetch, or if it has none
     LeaderEpochs epochs;   // from `consumed` to `position`
     GroupMember::Position consumed;  // what to commit; the offset is -1 if nothing has been consumed
@@ -132,10 +139,13 @@ class Consumer {
   void request_committed_offsets();
   void request_offset_resets();
   void fetch(BrokerId node, const std::vector<TopicPartition>& partitions);
-  void on_fetch(std::map<TopicPartition, std::pair<uint64_t, Offset>> requested, BrokerId node,
+  void on_fetch(std::map<TopicPartition, std::pair<uint64_t, Offset>> requested, BrokerId node, TimePoint sent,
                 Result<kafka::FetchResponse> response);
+  bool passes_recreation_check(const TopicPartition& tp, Partition& p, const kafka::FetchResponse::PartitionData& data,
+                               TimePoint sent);
   void on_fetched(const TopicPartition& tp, Partition& p, BrokerId node, kafka::FetchResponse::PartitionData& data);
   void on_out_of_range(const TopicPartition& tp, Partition& p);
+  void report_skipped(const TopicPartition& tp, const Partition& p, Offset to);
   void on_recreation(const TopicPartition& tp, Partition& p, kafka::Uuid topic_id);
   void on_truncation(const TopicPartition& tp, Partition& p, GroupMember::Position end);
   void on_committed_offset(const TopicPartition& tp, Partition& p, GroupMember::Position committed);
@@ -170,6 +180,7 @@ class Consumer {
   bool closing_ = false;
   kafka::ErrorCode close_error_ = kafka::ErrorCode::kNone;
   bool failed_ = false;
+  bool has_skipped_ = false;
   bool missing_partition_logged_ = false;  // the warning about a nonexistent partition has been logged
   bool new_topic_logged_ = false;
   bool subscribed_ = false;
