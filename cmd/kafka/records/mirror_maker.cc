@@ -376,6 +376,8 @@ int run_mirror_maker(const Invocation& invocation, const Parsed& parsed) {
   const auto target_config = mirror_producer_config(parsed.get("producer.config"), plan);
   if (!target_config) return mirror_start_error(invocation, target_config.error());
   source_config.set_default("enable.auto.commit", "false");
+  // The copy has no transactions, so its readers could not tell an aborted record.
+  source_config.set_default("isolation.level", "read_committed");
   auto target_setup = producer_setup(*target_config);
   if (!target_setup) return mirror_start_error(invocation, target_setup.error());
   if (auto ok = source_config.check(); !ok) return mirror_start_error(invocation, ok.error());
@@ -438,7 +440,8 @@ const Command kMirrorMakerCommand{
         "Consumes topics as a member of a consumer group and produces their records, including keys, headers and "
         "timestamps, to topics with the same names in another cluster. Delivery is at least once: an offset is "
         "committed only after the target has acknowledged the record, so a crash can duplicate records but not lose "
-        "them. Exits with status 255 if it stops because of an error.",
+        "them. Records of aborted transactions are not copied, unless the consumer's file sets "
+        "isolation.level=read_uncommitted. Exits with status 255 if it stops because of an error.",
     .options = kMirrorMakerOptions,
     .grammar = Grammar::kJoptCaught,
     .run = run_mirror_maker,
