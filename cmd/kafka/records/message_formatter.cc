@@ -8,7 +8,9 @@
 
 #include "cmd/kafka/records/internal_formatters.h"
 #include "cmd/kafka/records/line_reader.h"
+#include "core/base/log.h"
 #include "core/bytes/reader.h"
+#include "core/text/text.h"
 #include "core/text/utf8.h"
 
 namespace kz::cmd {
@@ -184,7 +186,7 @@ class DefaultFormatter final : public MessageFormatter {
         {"value.deserializer", &value_deserializer_},
         {"headers.deserializer", &headers_deserializer_},
     };
-    // A property such as key.deserializer.encoding is meant for the deserializer. kz accepts and ignores it.
+    // Java passes a property such as key.deserializer.NAME to the deserializer. Its only setting is the encoding.
     const auto is_deserializer_setting = [&](const std::string& name) {
       return std::ranges::any_of(deserializers,
                                  [&](const auto& entry) { return name.starts_with(std::string(entry.first) + "."); });
@@ -200,6 +202,11 @@ class DefaultFormatter final : public MessageFormatter {
         *deserializers.at(name) = parsed;
       } else if (!is_deserializer_setting(name)) {
         unknown.push_back(name);
+      } else if (lower(text) != "utf-8" && lower(text) != "utf8") {
+        log::Logger("kz").warn(
+            "The property '{}' has no effect: text is read as UTF-8. For another encoding, use no deserializer and "
+            "pipe the output through iconv",
+            name);
       }
     }
     return {};
