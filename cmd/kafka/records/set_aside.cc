@@ -15,6 +15,7 @@
 #include "cmd/cli/command_line.h"
 #include "cmd/kafka/records/produce.h"
 #include "cmd/kafka/records/record_printer.h"
+#include "cmd/kafka/records/replay_lock.h"
 #include "cmd/process/logging.h"
 #include "cmd/process/wall_clock.h"
 #include "cmd/tool/tool.h"
@@ -343,6 +344,8 @@ Done replay_set_aside(Tool& tool, const SavedRecords& saved) {
   const FileDescriptor lock(::open(saved.dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (lock && ::flock(lock.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
     return std::unexpected(message_only_error("another process is replaying " + saved.dir, "wait until it has ended"));
+  ReplayLock partition_lock;
+  KZ_RETURN_IF_ERROR(partition_lock.take(tool, saved.tp));
 
   // A record may fit the topic's max.message.bytes only if it is compressed again.
   kafka::Codec codec = kafka::Codec::kNone;

@@ -154,6 +154,29 @@ def test_only_one_process_replays_a_directory(cluster):
     assert cluster.tool("consume", topic, check=0).stdout == ""
 
 
+@pytest.mark.slow
+def test_the_copies_of_two_replicas_are_not_replayed_at_once(kz, tmp_path):
+    with contextlib.closing(Cluster(kz, tmp_path, extra="offsets.topic.num.partitions=1\n")) as three:
+        leader, follower, _ = three.brokers
+        three.tool("topics", "--create", "--topic", "__consumer_offsets", "--replica-assignment", "2", check=0)
+        three.tool("topics", "--create", "--topic", "t", "--replica-assignment", "0:1", check=0)
+        three.wait_in_sync("t")
+        copies = [tmp_path / host / "t-0" / "set-aside-tail-0-1" for host in ("first", "second")]
+        for copy in copies:
+            copy.mkdir(parents=True)
+            (copy / f"{0:020}.log").write_bytes(batch("a=1@0"))
+        follower.process.kill(signal.SIGSTOP)
+
+        replay = [kz, "set-aside", "--replay", "-b", f"127.0.0.1:{leader.port}"]
+        first = kzlib.Process([*replay, copies[0]], tmp_path / "first.log")
+        kzlib.wait_for("the leader to store the record", lambda: three.logs("t", 0)[0])
+        assert "another process is replaying records of t-0" in kzlib.run(*replay, copies[1], check=1).stderr
+        follower.process.kill(signal.SIGCONT)
+        assert first.wait_for_exit() == 0
+        assert "Produced 0 records" in kzlib.run(*replay, copies[1], check=0).stdout
+
+
+@pytest.mark.slow
 def test_replay_waits_for_the_records_of_an_interrupted_one(kz, tmp_path):
     with contextlib.closing(Cluster(kz, tmp_path, ["kz", "kz"])) as pair:
         leader, follower = pair.brokers
