@@ -58,6 +58,13 @@ Fallible<void> SelectedRecord::check_schema_of(const schema::FieldPath& field) c
   return {};
 }
 
+Fallible<void> SelectedRecord::check_data_of(const schema::FieldPath& field) const {
+  const bool undecoded =
+      field.of_key() ? decoded.key.error && !decoded.key_may_be_long : decoded.value.error.has_value();
+  if (undecoded) return failure(decoded.problem());
+  return {};
+}
+
 admin::AdminResult<void> ContentFilter::add(admin::RecordCondition condition) {
   const auto field = std::exchange(condition.field, admin::RecordCondition::Field::kValue);
   KZ_TRY(admin::RecordFilter filter, admin::RecordFilter::compile({std::move(condition)}));
@@ -65,11 +72,12 @@ admin::AdminResult<void> ContentFilter::add(admin::RecordCondition condition) {
   return {};
 }
 
-Fallible<bool> ContentFilter::accepts(const SelectedRecord& record) const {
+Fallible<FilterResult> ContentFilter::accepts(const SelectedRecord& record) const {
   using enum admin::RecordCondition::Field;
   const admin::Record& stored = record.stored;
   const schema::DecodedRecord& decoded = record.decoded;
-  Fallible<bool> result = true;  // one condition that is certainly false decides, even if another is unknown
+  // One condition that is certainly false decides, even if another is unknown.
+  Fallible<FilterResult> result = FilterResult{.accepted = true};
   for (const auto& text : texts_) {
     const admin::RecordFilter& filter = text.second;
     const auto covers = [&](auto field) { return text.first == kAny || text.first == field; };
@@ -84,19 +92,18 @@ Fallible<bool> ContentFilter::accepts(const SelectedRecord& record) const {
       continue;
     }
     const bool value_unknown = covers(kValue) && schema_is_unavailable(decoded.value);
-    if (!value_unknown && !(covers(kKey) && schema_is_unavailable(decoded.key))) return false;
+    if (!value_unknown && !(covers(kKey) && schema_is_unavailable(decoded.key))) return FilterResult();
     result = failure((value_unknown ? decoded.value : decoded.key).error->message);
   }
   schema::RecordFields json = record.fields();
   for (const schema::FieldCondition& field : fields_) {
-    // Nothing is known about the fields of such a part, not even that they are missing.
-    const bool undecoded =
-        field.path().of_key() ? decoded.key.error && !decoded.key_may_be_long : decoded.value.error.has_value();
     if (const auto known = record.check_schema_of(field.path()); !known) {
       result = std::unexpected(known.error());
-    } else if (undecoded || !field.accepts(json)) {
-      return false;
+      continue;
     }
+    const Fallible<bool> accepted = record.check_data_of(field.path()).and_then([&] { return field.accepts(json); });
+    if (accepted && !*accepted) return FilterResult();
+    if (!accepted && result) result = FilterResult{.undecided = accepted.error().text()};
   }
   return result;
 }

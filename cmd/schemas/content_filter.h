@@ -25,6 +25,13 @@ struct SelectedRecord {
   }
   // Fails if the field is unknown, because the schema of its part was not obtained.
   Fallible<void> check_schema_of(const schema::FieldPath& field) const;
+  // Fails if the field is unknown, because the data of its part is corrupt.
+  Fallible<void> check_data_of(const schema::FieldPath& field) const;
+};
+
+struct FilterResult {
+  bool accepted = false;
+  std::string undecided{};  // why the filter cannot tell whether the record matches
 };
 
 // A record must satisfy all conditions.
@@ -36,7 +43,7 @@ class ContentFilter {
 
   bool empty() const { return texts_.empty() && fields_.empty(); }
   // Fails if the result depends on a schema that was not obtained.
-  Fallible<bool> accepts(const SelectedRecord& record) const;
+  Fallible<FilterResult> accepts(const SelectedRecord& record) const;
   // As in RecordFilter. It also accounts for the memory that parsing JSON takes.
   size_t cost_per_byte() const;
 

@@ -1,5 +1,7 @@
 #include "core/record_schema/fields.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cstring>
 
@@ -28,14 +30,45 @@ void collect_members(const Json& value, std::string_view name, std::vector<const
   for (const Json& element : value.items) collect_members(element, name, found);
 }
 
+std::string with_quoted_non_numbers(std::string_view json) {
+  std::string out;
+  for (bool in_string = false; !json.empty();) {
+    const size_t word = in_string                       ? 0
+                        : json.starts_with("NaN")       ? 3
+                        : json.starts_with("Infinity")  ? 8
+                        : json.starts_with("-Infinity") ? 9
+                                                        : 0;
+    const std::string_view token = json.substr(0, word > 0 ? word : json[0] == '\\' ? 2 : 1);
+    const std::string_view quote = word > 0 ? "\"" : "";
+    out.append(quote).append(token).append(quote);
+    in_string = in_string != (token == "\"");
+    json.remove_prefix(token.size());
+  }
+  return out;
+}
+
+bool starts_like_an_object(std::string_view text) {
+  const size_t first = text.find_first_not_of(" \t\r\n[\xEF\xBB\xBF");
+  return first != std::string_view::npos && text[first] == '{';
+}
+
 }  // namespace
 
 const Json& RecordFields::root(bool of_key) {
-  auto& [text, codec, json] = of_key ? key_ : value_;
+  auto& [text, codec, json, readable] = of_key ? key_ : value_;
   if (json) return *json;
   auto parsed = Json::parse(text.value_or("null"));
+  if (!parsed && (text->contains("NaN") || text->contains("Infinity")))
+    parsed = Json::parse(with_quoted_non_numbers(*text));
+  if (!parsed && starts_like_an_object(*text))
+    readable = failure((of_key ? "the key is " : "the value is ") + parsed.error().message);
   if (parsed && codec != nullptr) codec->mark_branches(*parsed);
   return json.emplace(parsed ? std::move(*parsed) : Json{Json::Kind::kString, {}, std::string(*text)});
+}
+
+Fallible<void> RecordFields::check(bool of_key) {
+  root(of_key);
+  return (of_key ? key_ : value_).readable;
 }
 
 Fallible<FieldPath> FieldPath::take(std::string_view& rest) {
@@ -111,6 +144,8 @@ Fallible<FieldCondition> FieldCondition::parse(std::string_view text) {
   if (text.starts_with('"')) {
     KZ_TRY(const Json quoted, Json::parse(text));
     condition.text_ = quoted.text;
+    condition.time_ = TimeValue::parse(quoted.text);
+    condition.is_quoted_ = true;
     return condition;
   }
   if (text.find_first_of(" \t=<>~'") != std::string_view::npos) {
@@ -119,25 +154,58 @@ Fallible<FieldCondition> FieldCondition::parse(std::string_view text) {
   }
   condition.text_ = text;
   condition.number_ = Decimal::parse(text);
+  condition.time_ = TimeValue::parse(text);
   condition.is_null_ = text == "null";
   return condition;
 }
 
-bool FieldCondition::matches(const Json& value) const {
-  if (is_transparent(value)) return std::ranges::any_of(value.items, [&](const Json& v) { return matches(v); });
+Fallible<std::partial_ordering> FieldCondition::compare(const Json& value) const {
+  const auto mismatch = [&](const char* remedy) {
+    return failure(fmt::format("its field is {}, which cannot be compared with {}", value.describe(), text_), remedy);
+  };
+  if (number_) {
+    if (const auto number = Decimal::parse(value.text)) return *number <=> *number_;
+    if (value.text == "Infinity") return std::partial_ordering::greater;
+    if (value.text == "-Infinity") return std::partial_ordering::less;
+    if (TimeValue::parse(value.text)) return mismatch("write a time in the field's form");
+    return std::partial_ordering::unordered;
+  }
+  const bool orders = comparison_.find_first_of("<>") != std::string_view::npos;
+  if (value.is(Json::Kind::kNumber) && (time_ || (orders && !is_quoted_))) return mismatch("write a number");
+  const auto time = time_ ? TimeValue::parse(value.text) : std::nullopt;
+  if (!time) return value.text <=> text_;
+  if (const auto order = time->compare(*time_)) return *order;
+  return mismatch("write a time in the field's form");
+}
+
+Fallible<bool> FieldCondition::matches(const Json& value) const {
+  if (is_transparent(value)) {
+    std::vector<const Json*> items;
+    for (const Json& item : value.items) items.push_back(&item);
+    return any_matches(items);
+  }
   if (value.is(Json::Kind::kObject) || value.is(Json::Kind::kNull) != is_null_) return false;
   // Unlike std::string::find, memmem takes linear time.
   if (comparison_ == "~") return memmem(value.text.data(), value.text.size(), text_.data(), text_.size()) != nullptr;
-  const auto number = number_ ? Decimal::parse(value.text) : std::nullopt;
-  if (number_ && !number) return false;
-  const std::strong_ordering order = number ? *number <=> *number_ : value.text <=> text_;
-  return comparison_.contains(order < 0 ? '<' : order > 0 ? '>' : '=');
+  KZ_TRY(const std::partial_ordering order, compare(value));
+  return order != std::partial_ordering::unordered && comparison_.contains(order < 0 ? '<' : order > 0 ? '>' : '=');
 }
 
-bool FieldCondition::accepts(RecordFields& record) const {
+Fallible<bool> FieldCondition::any_matches(const std::vector<const Json*>& values) const {
+  Fallible<bool> result = false;
+  for (const Json* value : values) {
+    Fallible<bool> matched = matches(*value);
+    if (matched.value_or(false)) return true;
+    if (!matched) result = std::move(matched);
+  }
+  return result;
+}
+
+Fallible<bool> FieldCondition::accepts(RecordFields& record) const {
+  if (!path_.is_whole()) KZ_RETURN_IF_ERROR(record.check(path_.of_key()));
   const std::vector<const Json*> values = path_.select(record);
-  const bool found = values.empty() ? is_null_ && comparison_.contains('=')
-                                    : std::ranges::any_of(values, [&](const Json* v) { return matches(*v); });
+  KZ_TRY(const bool found,
+         values.empty() ? Fallible<bool>(is_null_ && comparison_.contains('=')) : any_matches(values));
   return found != (comparison_ == "!=");
 }
 

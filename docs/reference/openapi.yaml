@@ -1452,12 +1452,12 @@ components:
     from_time:
       name: from_time
       in: query
-      description: Start at this time, in milliseconds since the epoch.
+      description: Start at this time, in milliseconds since the epoch. With order=newest, a search or a download has all records up to it, wherever they are in the log, so repeat it beside a cursor.
       schema: {type: integer}
     cursor:
       name: cursor
       in: query
-      description: From an earlier response. Overrides from_offset and from_time.
+      description: From an earlier response. Overrides the start that from_offset or from_time gives.
       schema: {type: string}
   responses:
     Change:

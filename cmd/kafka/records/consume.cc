@@ -51,10 +51,7 @@ constexpr Option kConsumeOptions[] = {
      .metavar = "TIME",
      .help = "Only records from this time on: an age such as 90s, 1h30m or 2d, or a time such as 16:30, "
              "2024-05-01 16:30 or 2024-05-01T16:30Z. A time without a zone is local."},
-    {.name = "until",
-     .kind = ArgKind::kString,
-     .metavar = "TIME",
-     .help = "Stop each partition before its first record from this time on."},
+    {.name = "until", .kind = ArgKind::kString, .metavar = "TIME", .help = "Only records from before this time."},
     {.name = "offset", .kind = ArgKind::kLong, .metavar = "OFFSET", .help = "Start each partition at this offset."},
     {.name = "until-offset",
      .kind = ArgKind::kLong,
@@ -218,7 +215,7 @@ std::vector<admin::RecordCondition> filter_conditions(const Parsed& parsed) {
 
 // The scan sees only the stored bytes, so it must keep every record that may match after it has been decoded.
 admin::RecordFilter filter_before_decoding(const Parsed& parsed, const std::vector<std::string>& topics,
-                                           std::optional<int64_t> since_ms) {
+                                           admin::TimeRange times) {
   const bool decodes_unmarked = parsed.has("key-schema") || parsed.has("value-schema") ||
                                 parsed.get("decode") == "protobuf" ||
                                 std::ranges::any_of(topics, kafka::is_internal_topic);
@@ -226,8 +223,8 @@ admin::RecordFilter filter_before_decoding(const Parsed& parsed, const std::vect
   if (!decodes_unmarked)
     std::ranges::transform(filter_conditions(parsed), std::back_inserter(conditions), or_needs_decoding);
   // A wider condition may exceed a limit, or need UTF-8.
-  return admin::RecordFilter::compile(std::move(conditions), since_ms)
-      .value_or(admin::RecordFilter::compile({}, since_ms).value());
+  return admin::RecordFilter::compile(std::move(conditions), times)
+      .value_or(admin::RecordFilter::compile({}, times).value());
 }
 
 // Adds the filters and columns that need a decoded record.
@@ -255,7 +252,7 @@ std::expected<ConsumeSettings, UsageError> plan_consume(const Parsed& parsed) {
   if (auto error = check_consume_options(parsed)) return std::unexpected(std::move(*error));
   KZ_TRY(const auto since_ms, time_option(parsed, "since"));
   KZ_TRY(const auto until_ms, time_option(parsed, "until"));
-  auto filter = admin::RecordFilter::compile(filter_conditions(parsed), since_ms);
+  auto filter = admin::RecordFilter::compile(filter_conditions(parsed), {since_ms, until_ms});
   if (!filter) return std::unexpected(UsageError{filter.error().message, "", "-F searches for plain text"});
 
   ConsumeSettings plan;
@@ -283,9 +280,9 @@ std::expected<ConsumeSettings, UsageError> plan_consume(const Parsed& parsed) {
   plan.since_ms = since_ms;
   scan.skip_unavailable = true;
   scan.selection.read_committed = parsed.get("isolation-level") == "read_committed";
-  scan.selection.filter = decodes ? filter_before_decoding(parsed, plan.topics, since_ms) : std::move(*filter);
+  scan.selection.filter =
+      decodes ? filter_before_decoding(parsed, plan.topics, {since_ms, until_ms}) : std::move(*filter);
   if (since_ms) scan.start = admin::LogPosition::time(*since_ms);
-  if (until_ms) scan.stop = admin::LogPosition::time(*until_ms);
   if (parsed.has("offset")) scan.start = admin::LogPosition::offset(parsed.number("offset"));
   if (parsed.has("until-offset")) scan.stop = admin::LogPosition::offset(parsed.number("until-offset"));
   scan.follow = parsed.has("follow");
@@ -363,6 +360,18 @@ void print_scan_notices(const ConsumeSettings& plan, const admin::ScanProgress& 
   }
 }
 
+// A reader that continues at --offset must learn that the records there are gone. 0 stands for the beginning.
+void report_deleted_start(Tool& tool, const ConsumeSettings& plan, const std::string& topic,
+                          const admin::RecordScan& scan, LeftOut& left_out) {
+  const admin::LogPosition start = plan.scan.start.value_or(admin::LogPosition());
+  if (plan.tail || start.kind != admin::LogPosition::Kind::kOffset || start.value == 0) return;
+  for (const auto& [partition, first] : scan.start_offsets()) {
+    if (first <= start.value) continue;
+    left_out.report(tool, fmt::format("offsets {} to {} of {}-{}", start.value, first - 1, topic, partition),
+                    "they have been deleted");
+  }
+}
+
 // Prints one topic after the other. While following, the topics take turns.
 Done scan_and_print(Tool& tool, const ConsumeSettings& plan, ContentDecoder& decoder, RecordPrinter& printer,
                     LeftOut& left_out) {
@@ -374,6 +383,7 @@ Done scan_and_print(Tool& tool, const ConsumeSettings& plan, ContentDecoder& dec
     KZ_TRY(auto scan, tool.session.run(admin::RecordScan::open, std::move(options)));
     scans.push_back(std::move(scan));
     left_out.report(tool, topic, *scans.back());
+    report_deleted_start(tool, plan, topic, *scans.back(), left_out);
   }
   // Most transactions end within a moment. An idle scan polls about five times per second.
   constexpr int64_t kHeldPollsBeforeHint = 10;
@@ -390,7 +400,8 @@ Done scan_and_print(Tool& tool, const ConsumeSettings& plan, ContentDecoder& dec
     const admin::ScanProgress after = scan.progress();
     // At once, because only a signal ends --follow.
     if (const int64_t expired = after.offsets_expired - before.offsets_expired; expired > 0) {
-      fmt::print(stderr, "kz consume: retention deleted {} offsets before they were read\n", expired);
+      left_out.report(tool, "records of " + plan.topics[current],
+                      fmt::format("retention deleted {} offsets before they were read", expired));
     }
     const bool held = plan.scan.follow && after.offsets_held > 0 && after.offsets_done == before.offsets_done;
     held_polls[current] = held ? held_polls[current] + 1 : 0;
@@ -434,7 +445,7 @@ int run_consume(const Invocation& invocation, const Parsed& parsed) {
     }
     KZ_RETURN_IF_ERROR(done);
     printer.finish();
-    return status_at_end(left_out.any() ? 1 : 0);
+    return status_at_end(left_out.any() || decoder.has_left_out() ? 1 : 0);
   };
   return run_tool(invocation, parsed, parsed.get("bootstrap-server"), steps, print_uncaught);
 }
@@ -453,7 +464,10 @@ const Command kConsumeCommand{
         "Avro, Protobuf and JSON Schema records are shown as JSON, except with -o json and -o jsonl. Filters see that "
         "JSON. A record that cannot be decoded is shown as bytes, with the reason. If a filter or a field needs a "
         "schema that is unavailable, it stops before that record with status 1.\n\n"
-        "If a partition is offline, it prints the others, names that partition and exits with status 1.",
+        "If it must leave something out, it prints the rest, says what is missing and exits with status 1. Examples "
+        "are "
+        "an offline partition, offsets that were deleted before they were read, and a record that --where cannot "
+        "judge.",
     .options = kConsumeOptions,
     .grammar = Grammar::kPlain,
     .run = run_consume,

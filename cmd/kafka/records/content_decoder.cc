@@ -47,11 +47,26 @@ std::expected<ContentDecoder, ToolError> ContentDecoder::open(Tool& tool, const 
 std::expected<std::optional<SelectedRecord>, ToolError> ContentDecoder::select(admin::Record record) {
   SelectedRecord shown{std::move(record)};
   if (source_) shown.decoded = source_->decode(shown.stored);
-  const Fallible<bool> accepted = filter_.accepts(shown);
-  if (!accepted) return stopped_before(shown.stored, accepted.error());
-  if (*accepted) return shown;
-  report_problem(shown);  // it might have matched
+  const Fallible<FilterResult> result = filter_.accepts(shown);
+  if (!result) return stopped_before(shown.stored, result.error());
+  if (result->accepted) return shown;
+  if (result->undecided.empty()) {
+    report_problem(shown);  // only its stored bytes were searched
+  } else {
+    leave_out("", shown.stored, result->undecided);
+  }
   return std::nullopt;
+}
+
+void ContentDecoder::leave_out(std::string_view what, const admin::Record& record, const std::string& why) {
+  if (left_out_.size() > kReportedProblemsMax) return;
+  const std::string name = fmt::format("{}{}-{}@{}", what, record.topic, record.partition, record.offset);
+  if (!left_out_.insert(name).second) return;  // --tail reads a record twice
+  if (left_out_.size() > kReportedProblemsMax) {
+    std::fputs("kz consume: left out more records\n", stderr);
+  } else {
+    fmt::print(stderr, "kz consume: left out {}: {}\n", name, escape_to_one_line(why));
+  }
 }
 
 void ContentDecoder::report_problem(const SelectedRecord& record) {

@@ -2,6 +2,7 @@
 // content. Its methods may block to fetch a schema; call them on the tool's thread.
 #pragma once
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -29,11 +30,15 @@ class ContentDecoder {
   std::expected<std::optional<SelectedRecord>, ToolError> select(admin::Record record);
   // Prints the record's problem to standard error. Only the first few distinct problems are printed.
   void report_problem(const SelectedRecord& record);
+  // Names a record, or the part of it that `what` starts to describe, as missing from the output.
+  void leave_out(std::string_view what, const admin::Record& record, const std::string& why);
+  bool has_left_out() const { return !left_out_.empty(); }
 
  private:
   std::optional<SchemaSource> source_;  // absent if nothing is decoded
   ContentFilter filter_;
   std::vector<std::string> reported_;
+  std::set<std::string> left_out_;  // the first few
 };
 
 }  // namespace kz::cmd

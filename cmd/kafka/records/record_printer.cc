@@ -56,9 +56,9 @@ std::optional<std::string> expand_sequence(std::string_view sequence, const Sele
 
 // The error is the first invalid sequence. Adds the fields that the string names to `named`, unless that is null.
 Fallible<std::string> expand_format_string(std::string_view rest, const SelectedRecord& shown,
+                                           schema::RecordFields& fields,
                                            std::vector<schema::FieldPath>* named = nullptr) {
   std::string out;
-  schema::RecordFields fields = shown.fields();
   for (size_t at = 0; (at = rest.find_first_of("%\\")) != std::string_view::npos;) {
     const size_t brace = rest.substr(at).starts_with("%{") ? rest.find('}', at) : std::string_view::npos;
     const std::string_view sequence = rest.substr(at, brace == std::string_view::npos ? 2 : brace + 1 - at);
@@ -73,7 +73,8 @@ Fallible<std::string> expand_format_string(std::string_view rest, const Selected
 }  // namespace
 
 Fallible<void> check_format_string(std::string_view format_string) {
-  const auto expanded = expand_format_string(format_string, {});
+  schema::RecordFields none({}, {});
+  const auto expanded = expand_format_string(format_string, {}, none);
   if (expanded) return {};
   return std::unexpected(expanded.error());
 }
@@ -81,7 +82,8 @@ Fallible<void> check_format_string(std::string_view format_string) {
 void RecordPrinter::use_format_string(std::string format_string) {
   style_ = Style::kFormatString;
   format_string_ = std::move(format_string);
-  expand_format_string(format_string_, {}, &format_fields_).value();
+  schema::RecordFields none({}, {});
+  expand_format_string(format_string_, {}, none, &format_fields_).value();
 }
 
 RecordPrinter::RecordPrinter(Output& out, std::string_view format, bool show_topic)
@@ -91,12 +93,11 @@ RecordPrinter::RecordPrinter(Output& out, std::string_view format, bool show_top
   if (format == "jsonl") style_ = Style::kJsonLines;
 }
 
-std::string RecordPrinter::columns(const SelectedRecord& shown) const {
-  schema::RecordFields record = shown.fields();
-  return join(fields_, "\t", [&](const schema::FieldPath& field) { return escape_to_one_line(field.text(record)); });
+std::string RecordPrinter::columns(schema::RecordFields& json) const {
+  return join(fields_, "\t", [&](const schema::FieldPath& field) { return escape_to_one_line(field.text(json)); });
 }
 
-void RecordPrinter::print_text(const SelectedRecord& shown) {
+void RecordPrinter::print_text(const SelectedRecord& shown, schema::RecordFields& json) {
   const admin::Record& record = shown.stored;
   put_toned(out_, Tone::kDim,
             fmt::format("{}  {}{}@{}  ", iso_timestamp(record.timestamp_ms), show_topic_ ? record.topic + "-" : "",
@@ -108,7 +109,7 @@ void RecordPrinter::print_text(const SelectedRecord& shown) {
   if (fields_.empty()) {
     put_record_field(out_, shown.value(), Tone::kPlain);
   } else {
-    out_.put(columns(shown));
+    out_.put(columns(json));
   }
   for (const admin::RecordHeader& header : record.headers) {
     put_toned(out_, Tone::kDim, "  [" + escape_to_one_line(header.key) + "=");
@@ -124,29 +125,38 @@ void RecordPrinter::print_text(const SelectedRecord& shown) {
 Done RecordPrinter::print_if_selected(ContentDecoder& decoder, admin::Record record) {
   KZ_TRY(const std::optional<SelectedRecord> shown, decoder.select(std::move(record)));
   if (!shown) return {};
+  schema::RecordFields json = shown->fields();
+  Fallible<void> readable;
   for (const schema::FieldPath& field : style_ == Style::kFormatString ? format_fields_ : fields_) {
     if (field.is_whole()) continue;  // like %k and %v, it shows the bytes
     if (const auto known = shown->check_schema_of(field); !known) return stopped_before(shown->stored, known.error());
+    if (readable) readable = shown->check_data_of(field).and_then([&] { return json.check(field.of_key()); });
   }
-  if (style_ != Style::kText) decoder.report_problem(*shown);
-  print(*shown);
+  if (!readable) decoder.leave_out("the fields of ", shown->stored, readable.error().text());
+  if (readable && style_ != Style::kText) decoder.report_problem(*shown);
+  print(*shown, json);
   return {};
 }
 
 void RecordPrinter::print(const SelectedRecord& shown) {
+  schema::RecordFields json = shown.fields();
+  print(shown, json);
+}
+
+void RecordPrinter::print(const SelectedRecord& shown, schema::RecordFields& json) {
   const admin::Record& record = shown.stored;
   ++count_;
   switch (style_) {
     case Style::kText:
-      return print_text(shown);
+      return print_text(shown, json);
     case Style::kValue:
-      if (!fields_.empty()) return out_.line(columns(shown));
+      if (!fields_.empty()) return out_.line(columns(json));
       return out_.line(shown.value() ? std::string_view(*shown.value()) : std::string_view());
     case Style::kJson:
       out_.put(count_ == 1 ? "[\n  " : ",\n  ");
       return out_.put(boost::json::serialize(boost::json::value_from(record)));
     case Style::kFormatString:
-      return out_.put(expand_format_string(format_string_, shown).value());
+      return out_.put(expand_format_string(format_string_, shown, json).value());
     case Style::kJsonLines:
       return out_.line(boost::json::serialize(boost::json::value_from(record)));
   }

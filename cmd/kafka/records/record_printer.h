@@ -37,8 +37,9 @@ class RecordPrinter {
 
  private:
   enum class Style : uint8_t { kText, kValue, kJson, kJsonLines, kFormatString };
-  void print_text(const SelectedRecord& shown);
-  std::string columns(const SelectedRecord& shown) const;
+  void print(const SelectedRecord& shown, schema::RecordFields& json);
+  void print_text(const SelectedRecord& shown, schema::RecordFields& json);
+  std::string columns(schema::RecordFields& json) const;
 
   Output& out_;
   Style style_ = Style::kValue;

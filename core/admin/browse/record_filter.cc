@@ -73,15 +73,14 @@ class RecordFilter::Matcher {
   std::optional<RE2> regex_;
 };
 
-AdminResult<RecordFilter> RecordFilter::compile(std::vector<RecordCondition> conditions,
-                                                std::optional<int64_t> since_ms) {
+AdminResult<RecordFilter> RecordFilter::compile(std::vector<RecordCondition> conditions, TimeRange times) {
   const auto too_long = [](const RecordCondition& c) { return c.text.size() > kConditionBytesMax; };
   if (conditions.size() > kConditionsMax || std::ranges::any_of(conditions, too_long)) {
     return std::unexpected(AdminError::invalid_argument(
         fmt::format("a filter may have at most {} conditions of {} bytes each", kConditionsMax, kConditionBytesMax)));
   }
   RecordFilter filter;
-  filter.since_ms_ = since_ms;
+  filter.times_ = times;
   for (RecordCondition& condition : conditions) {
     auto matcher = std::make_shared<const Matcher>(std::move(condition));
     KZ_RETURN_IF_ERROR(matcher->check());
@@ -97,7 +96,8 @@ size_t RecordFilter::cost_per_byte() const {
 }
 
 bool RecordFilter::accepts(const client::ConsumedRecord& record) const {
-  if (since_ms_ && record.timestamp < *since_ms_) return false;
+  if (times_.since_ms && record.timestamp < *times_.since_ms) return false;
+  if (times_.until_ms && record.timestamp >= *times_.until_ms) return false;
   return std::ranges::all_of(matchers_, [&](const auto& matcher) { return matcher->accepts(record); });
 }
 

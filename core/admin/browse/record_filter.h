@@ -32,23 +32,28 @@ struct RecordCondition {
   bool ignore_case = false;  // Unicode case folding
 };
 
+// Producers set the timestamps, so any offset of a partition may have a record of the range.
+struct TimeRange {
+  std::optional<int64_t> since_ms{};  // inclusive
+  std::optional<int64_t> until_ms{};  // exclusive
+};
+
 // Immutable and cheap to copy. A default-constructed filter accepts every record.
 class RecordFilter {
  public:
-  // A record must satisfy all conditions (at most 16) and have a timestamp of at least since_ms. Fails with
-  // kInvalidPattern if an expression is invalid or too complex, and with kInvalidArgument if a limit is exceeded.
-  static AdminResult<RecordFilter> compile(std::vector<RecordCondition> conditions,
-                                           std::optional<int64_t> since_ms = std::nullopt);
+  // A record must satisfy all conditions (at most 16) and have a timestamp in the range. Fails with kInvalidPattern if
+  // an expression is invalid or too complex, and with kInvalidArgument if a limit is exceeded.
+  static AdminResult<RecordFilter> compile(std::vector<RecordCondition> conditions, TimeRange times = {});
 
   bool accepts(const client::ConsumedRecord& record) const;
-  bool accepts_all() const { return matchers_.empty() && !since_ms_; }
+  bool accepts_all() const { return matchers_.empty() && !times_.since_ms && !times_.until_ms; }
   // The number of steps that accepts() takes for each byte in the worst case, at least 1. A step takes about 10 ns.
   size_t cost_per_byte() const;
 
  private:
   class Matcher;
   std::vector<std::shared_ptr<const Matcher>> matchers_;
-  std::optional<int64_t> since_ms_;
+  TimeRange times_;
 };
 
 }  // namespace kz::admin

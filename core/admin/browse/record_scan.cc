@@ -1,5 +1,7 @@
 #include "core/admin/browse/record_scan.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <boost/json.hpp>
 #include <cstdlib>
@@ -438,6 +440,8 @@ ScanProgress RecordScan::progress() const {
   for (const auto& [partition, error] : impl_->left_out_ | std::views::take(kLeftOutNamedMax))
     out.left_out.push_back(error.message);
   out.left_out.insert(out.left_out.end(), impl_->oversized_.begin(), impl_->oversized_.end());
+  if (out.offsets_expired > 0)
+    out.left_out.push_back(fmt::format("{} offsets were deleted before they were read", out.offsets_expired));
   for (const PartitionScan& p : impl_->partitions_) {
     out.offsets_done = saturating_add(out.offsets_done, std::abs(p.cursor() - p.start()));
     out.offsets_total = saturating_add(out.offsets_total, std::abs(p.stop() - p.start()));

@@ -142,7 +142,7 @@ def test_timestamps_out_of_order(dev, topic):
     consume_produce.create(dev.kz, dev.bootstrap, topic, 1)
     write(dev.bootstrap, topic, [dict(timestamp=NOON + ms, value=str(ms)) for ms in (-2, 1, -1, 2)])
     assert dev.tool("consume", topic, "--since", "2024-05-01T12:00Z", check=0).stdout.split() == ["1", "2"]
-    assert dev.tool("consume", topic, "--until", "2024-05-01T12:00Z", check=0).stdout.split() == ["-2"]
+    assert dev.tool("consume", topic, "--until", "2024-05-01T12:00Z", check=0).stdout.split() == ["-2", "-1"]
 
 
 def test_a_pipe_keeps_extreme_timestamps_and_unusual_text(dev, topic):

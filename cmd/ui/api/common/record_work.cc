@@ -71,15 +71,18 @@ struct RecordWork::State {
     for (schema::DecodedPart* part : {&decoded->key, &decoded->value})
       too_large |= limit_decoded(*part, kMatchStepsMax / filter.cost_per_byte(), "for this filter");
     const SelectedRecord record{std::move(stored), std::move(*decoded)};
-    const Fallible<bool> accepted = filter.accepts(record);
-    if (accepted.value_or(false)) return true;
-    if (!accepted && incomplete.empty()) incomplete = accepted.error().text();
-    const std::string problem = record.decoded.problem();
+    const Fallible<FilterResult> result = filter.accepts(record);
+    if (result && result->accepted) return true;
+    const std::string undecided = result ? result->undecided : result.error().text();
+    if (incomplete.empty()) incomplete = undecided;
+    std::string problem = record.decoded.problem();
+    if (problem.empty()) problem = undecided;
     if (problem.empty()) return false;
     if (too_large && incomplete.empty()) incomplete = problem;
     if (unsearched.empty()) {
-      unsearched = fmt::format("the content of records that cannot be decoded, such as offset {} of partition {} ({})",
-                               record.stored.offset, record.stored.partition, problem);
+      unsearched = fmt::format(
+          "the content of records that cannot be decoded or compared, such as offset {} of partition {} ({})",
+          record.stored.offset, record.stored.partition, problem);
     }
     return false;
   }

@@ -75,6 +75,13 @@ admin::PageOptions read_position(Call& call, RecordWork& work) {
 
 admin::ScanOptions read_scan(Call& call, RecordWork& work) {
   admin::PageOptions page = read_position(call, work);
+  // Older records can follow a newer one, so no offset has all records up to a time before it.
+  const bool backward =
+      page.order == admin::Direction::kBackward && (!page.cursor || page.cursor->direction == page.order);
+  if (backward && page.start && page.start->kind == admin::LogPosition::Kind::kTime) {
+    page.selection.filter = admin::RecordFilter::compile({}, {.until_ms = page.start->value}).value();
+    page.start.reset();
+  }
   if (page.cursor)
     return {std::move(page.selection), page.cursor->direction, admin::LogPosition::at(page.cursor->offsets)};
   return {std::move(page.selection), page.order, std::move(page.start)};
@@ -260,6 +267,8 @@ Response download_records(Call& call) {
   do {
     KZ_CO_TRY(const auto records, co_await scan->next(kEventLimits));
     KZ_CO_RETURN_IF_ERROR(work.check_complete());
+    if (const admin::ScanProgress progress = scan->progress(); progress.offsets_expired > 0)
+      co_return api_failure(ApiErrc::kRejected, "The file would be incomplete: " + progress.left_out.back());
     // The response starts with the first record. Until then, a failure is an error response and not a broken file.
     if (records.empty() && !scan->done()) continue;
     if (!call.streaming()) {

@@ -29,7 +29,7 @@ constexpr std::string_view kOrderJson = R"({"id":9007199254740993,"customer":{"i
 TEST_CASE("A condition selects by field") {
   const auto accepts = [](const char* text) {
     RecordFields record("alice", kOrderJson);
-    return required(FieldCondition::parse(text)).accepts(record);
+    return required(required(FieldCondition::parse(text)).accepts(record));
   };
   for (const char* text :
        {"customer.id = 7", "customer.id==7.0", "id > 9007199254740992", "total = 12.5", "total < 1e2", "total > -13",
