@@ -31,6 +31,14 @@ class AvroCodec final : public Codec {
     return data;
   }
 
+  std::vector<std::string> ignored_rules() const override {
+    std::vector<std::string> rules;
+    for (const std::string& name : schema_->ignored_logical_types()) {
+      rules.push_back("the logical type " + Json{Json::Kind::kString, {}, name}.describe());
+    }
+    return rules;
+  }
+
  private:
   // Confluent's serializers write a value of the schema "bytes" as it is.
   bool omits_length() const { return schema_->root().kind == AvroType::Kind::kBytes; }

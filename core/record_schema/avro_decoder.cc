@@ -108,7 +108,7 @@ class AvroDecoder {
       if (!text) return reject(fmt::format("a decimal cannot have {} bytes", data.size()));
       if (!budget_.spend(2 * data.size() * data.size())) return reject(WorkBudget::kError);
       kafka::json_string(out_, *text);
-    } else if (type.fixed_uuid) {
+    } else if (type.uuid) {
       kafka::json_string(out_, uuid_text(as_text(data)));
     } else {
       kafka::json_bytes(out_, data);

@@ -34,7 +34,7 @@ std::string describe_avro_type(const AvroType& type) {
   }
   if (type.decimal)
     return fmt::format("a decimal of precision {} and scale {}", type.decimal->precision, type.decimal->scale);
-  if (type.fixed_uuid) return "a UUID";
+  if (type.uuid) return "a UUID";
   if (type.kind == kBytes) return "base64";
   if (type.kind == kFixed) return fmt::format("{} bytes in base64", type.fixed_bytes);
   if (type.kind == kEnum) return "one of " + describe_some(type.symbols, ", ", std::identity());
@@ -130,7 +130,7 @@ class AvroEncoder {
         return is_number && floating<double, uint64_t>(json.text, context.rounding);
       case kString:
         if (is_string) put_sized(json.text);
-        return is_string;
+        return is_string && (!type.uuid || context.is_default || uuid_bytes(json.text));
       case kEnum: {
         const auto symbol = type.symbol_indexes.find(json.text);
         if (!is_string || symbol == type.symbol_indexes.end()) return false;
@@ -176,10 +176,14 @@ class AvroEncoder {
       return data;
     }
     if (!json.is(Json::Kind::kString)) return std::nullopt;
-    if (!context.is_default) return type.fixed_uuid ? uuid_bytes(json.text) : from_base64(json.text);
+    if (!context.is_default) return type.uuid ? uuid_bytes(json.text) : from_base64(json.text);
     std::string data;
-    each_utf16(json.text, [&](char16_t c) { data += static_cast<char>(c); });
-    return data;
+    bool fits = true;
+    each_utf16(json.text, [&](char16_t c) {
+      data += static_cast<char>(c);
+      fits = fits && c <= 0xFF;
+    });
+    return fits ? std::optional(data) : std::nullopt;
   }
 
   bool record(const AvroType& type, const Json& json, Context context) {
@@ -197,6 +201,7 @@ class AvroEncoder {
       }
       if (member == nullptr ? reject("missing, and the schema has no default") : value(*field.type, *member, inner))
         continue;
+      if (inner.is_default && !context.is_default) reject("missing, and its default in the schema is invalid");
       return error_.in_member(field.name);
     }
     if (found == json.items.size()) return true;
@@ -253,7 +258,9 @@ class AvroEncoder {
     };
     const bool is_wrapper = json.is(Json::Kind::kObject) && json.items.size() == 1 && !context.is_default;
     for (size_t i = 0; is_wrapper && i < type.children.size() && !exhausted(); ++i) {
-      if (json.items[0].name == type.children[i]->name && fits(i, json.items[0], false, Rounding::kAny)) return true;
+      if (json.items[0].name != type.children[i]->name) continue;
+      if (fits(i, json.items[0], false, Rounding::kAny)) return true;
+      best = {error_, expected_, actual_};
     }
     if (any_fits(true) || (json.is(Json::Kind::kString) && any_fits(false))) return true;
     std::tie(error_, expected_, actual_) = std::move(best);

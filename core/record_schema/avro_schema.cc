@@ -36,7 +36,7 @@ void read_logical_type(AvroType& type, const Json& json) {
   for (const AvroTimeType& time : kAvroTimeTypes) {
     if (time.name == name && time.stored_as == type.kind) type.time = time.type;
   }
-  type.fixed_uuid = name == "uuid" && type.kind == kFixed && type.fixed_bytes == kUuidBytes;
+  type.uuid = name == "uuid" && (type.kind == kString || type.fixed_bytes == kUuidBytes);
   if (name != "decimal" || (type.kind != kBytes && type.kind != kFixed) || type.fixed_bytes > kDecimalBytesMax) return;
   const auto precision = parse_integer_in<int32_t>(json.text_of("precision"), 1, kDecimalDigitsMax);
   const auto scale = json.find("scale") ? parse_integer_in<int32_t>(json.text_of("scale"), 0) : 0;
@@ -62,8 +62,12 @@ Fallible<std::unique_ptr<AvroSchema>> AvroSchema::parse(std::string_view text,
 }
 
 AvroSchema::Parsed AvroSchema::parse_text(std::string_view text) {
-  KZ_TRY(const Json json, Json::parse(text));
+  KZ_TRY(const Json json, Json::parse_schema(text));
   return parse_type(json, "");
+}
+
+void AvroSchema::ignore_logical_type(const Json& json) {
+  if (const std::string_view name = json.text_of("logicalType"); !name.empty()) ignored_logical_types_.emplace(name);
 }
 
 AvroSchema::Parsed AvroSchema::find_named(const std::string& name, const std::string& space) const {
@@ -100,6 +104,7 @@ AvroSchema::Parsed AvroSchema::parse_type(const Json& json, const std::string& s
     KZ_RETURN_IF_ERROR(parse_named(type, json, space));
   }
   read_logical_type(type, json);
+  if (!type.time && !type.decimal && !type.uuid) ignore_logical_type(json);
   return &type;
 }
 
@@ -134,6 +139,7 @@ AvroSchema::Parsed AvroSchema::parse_named(AvroType& type, const Json& json, std
     }
     field.json_key = Json{Json::Kind::kString, {}, field.name}.serialize() + ":";
     KZ_TRY(field.type, parse_type(*item.find("type"), space));
+    if (!field.type->time && !field.type->decimal && !field.type->uuid) ignore_logical_type(item);  // misplaced
     if (const Json* value = item.find("default")) field.default_value = *value;
     type.fields.push_back(std::move(field));
   }

@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 
 #include "core/base/failure.h"
@@ -52,7 +53,7 @@ struct AvroType {
   // The logical type. As the specification demands, an unknown or invalid one is ignored.
   std::optional<DecimalType> decimal{};
   std::optional<TimeType> time{};
-  bool fixed_uuid = false;
+  bool uuid = false;  // a string, or a fixed of kUuidBytes
 };
 
 // Immutable.
@@ -61,6 +62,8 @@ class AvroSchema {
   // Each reference may use the types of those before it.
   static Fallible<std::unique_ptr<AvroSchema>> parse(std::string_view text, std::span<const NamedSchema> references);
   const AvroType& root() const { return *root_; }
+  // The names of the logical types that are unknown, or invalid where they stand.
+  const std::set<std::string>& ignored_logical_types() const { return ignored_logical_types_; }
 
  private:
   using Parsed = Fallible<const AvroType*>;
@@ -69,9 +72,11 @@ class AvroSchema {
   Parsed parse_type(const Json& json, const std::string& space);
   Parsed parse_named(AvroType& type, const Json& json, std::string space);
   Parsed find_named(const std::string& name, const std::string& space) const;
+  void ignore_logical_type(const Json& json);
 
   std::deque<AvroType> types_;
   std::map<std::string, const AvroType*> named_;
+  std::set<std::string> ignored_logical_types_;
   const AvroType* root_ = nullptr;
 };
 

@@ -45,6 +45,8 @@ class Codec {
   virtual Fallible<std::string> decode(std::string_view data, const MessageIndexes& message) const = 0;
   // Returns the data without a prefix. An error names the field that does not fit.
   virtual Fallible<std::string> encode(std::string_view json, const MessageIndexes& message) const = 0;
+  // What the schema declares although encode() does not apply it, such as `the logical type "duration"`.
+  virtual std::vector<std::string> ignored_rules() const { return {}; }
   // Finds a message by its full name, or by its name within the package.
   virtual Fallible<MessageIndexes> find_message(std::string_view) const {
     return failure("only a Protobuf schema has messages");

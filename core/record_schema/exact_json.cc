@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "core/kafka/json_text.h"
+#include "core/text/byte_order_mark.h"
 
 namespace kz::schema {
 namespace {
@@ -108,17 +109,35 @@ bool prepend_step(FieldError& error, const std::string& step) {
   return false;
 }
 
-}  // namespace
-
-Fallible<Json> Json::parse(std::string_view text) {
-  boost::json::parse_options options;
+// Sets `used` to the number of bytes before the error.
+Fallible<Json> parse_json_with(boost::json::parse_options options, std::string_view text, size_t& used) {
+  using enum boost::json::error;
   options.max_depth = 3 * kDepthMax;
   boost::json::basic_parser<JsonBuilder> parser(options);
   boost::system::error_code code;
-  const size_t used = parser.write_some(false, text.data(), text.size(), code);
-  if (!code && used < text.size()) code = boost::json::error::extra_data;
+  used = parser.write_some(false, text.data(), text.size(), code);
+  if (!code && used < text.size()) code = extra_data;
+  if (code == too_deep) return failure(fmt::format("the JSON is too deep: more than {} levels", options.max_depth));
+  if (code == array_too_large) return failure(fmt::format("the JSON is too large: more than {} values", kItemsMax));
   if (code) return failure("invalid JSON: " + code.message());
   return parser.handler().take_root();
+}
+
+}  // namespace
+
+Fallible<Json> Json::parse(std::string_view text) {
+  size_t used = 0;
+  return parse_json_with({}, text, used);
+}
+
+Fallible<Json> Json::parse_schema(std::string_view text) {
+  text = without_byte_order_mark(text);
+  boost::json::parse_options options;
+  options.allow_comments = true;
+  size_t used = 0;
+  auto json = parse_json_with(options, text, used);
+  if (json) return json;
+  return failure(fmt::format("line {}", 1 + std::ranges::count(text.substr(0, used), '\n')), json.error());
 }
 
 const Json* Json::find(std::string_view member) const {

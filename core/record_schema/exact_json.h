@@ -21,6 +21,8 @@ struct Json {
 
   // Applies kItemsMax, and allows the depth that a schema of kDepthMax needs.
   static Fallible<Json> parse(std::string_view text);
+  // Also accepts a byte order mark, and comments as Avro's parser for Java does. An error has the line.
+  static Fallible<Json> parse_schema(std::string_view text);
 
   bool is(Kind k) const { return kind == k; }
   // These return null, "" or no items if there is no such member. They take linear time.

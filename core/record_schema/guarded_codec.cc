@@ -14,7 +14,9 @@ auto call_guarded(const Call& call) -> decltype(call()) {
     auto result = call();
     if (!result) return failure(shortened(result.error().text(), kErrorBytesMax));
     return result;
-  } catch (const std::exception& e) {  // std::bad_alloc, or a failed check in libprotobuf 3.21
+  } catch (const std::bad_alloc&) {
+    return failure("there is not enough memory for it");
+  } catch (const std::exception& e) {  // a failed check in libprotobuf 3.21
     return failure("internal error: " + shortened(e.what(), kErrorBytesMax));
   }
 }
@@ -32,6 +34,7 @@ class GuardedCodec final : public Codec {
     if (json.size() > kJsonBytesMax) return failure(fmt::format("more than {} bytes of JSON", kJsonBytesMax));
     return call_guarded([&] { return codec_->encode(json, message); });
   }
+  std::vector<std::string> ignored_rules() const override { return codec_->ignored_rules(); }
   Fallible<MessageIndexes> find_message(std::string_view name) const override {
     return call_guarded([&] { return codec_->find_message(name); });
   }

@@ -1,8 +1,7 @@
 // The Codec for JSON Schema. The data is JSON text, so decoding only puts it on one line.
 //
-// Encoding checks these keywords: type, enum, const, properties, required, additionalProperties, items, prefixItems,
-// the bounds of numbers, strings and arrays, allOf, anyOf, oneOf and $ref. It accepts a value that only other keywords
-// would reject. Source: JSON Schema, drafts 7 and 2020-12.
+// Encoding validates the value. It fails if the value reaches a keyword that cannot be applied, and names that keyword.
+// Annotations and unknown keywords have no effect. Source: JSON Schema, drafts 4 to 2020-12.
 #pragma once
 #include <memory>
 #include <span>

@@ -27,6 +27,7 @@
 #include "core/record_schema/protobuf_decoder.h"
 #include "core/record_schema/protobuf_encoder.h"
 #include "core/record_schema/protobuf_imports.h"
+#include "core/text/byte_order_mark.h"
 #include "core/text/join.h"
 #include "core/text/text.h"
 
@@ -115,7 +116,7 @@ class ProtoFileParser {
 
   // Returns the text for the parser: the tokens on their original lines.
   Fallible<std::string> check_tokens(std::string_view text) {
-    if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);  // a byte order mark
+    text = without_byte_order_mark(text);
     FirstProtoError error;
     pb::io::ArrayInputStream input(text.data(), static_cast<int>(text.size()));
     pb::io::Tokenizer tokens(&input, &error);
@@ -262,6 +263,15 @@ class ProtobufCodec final : public Codec {
     KZ_TRY(const pb::Descriptor* descriptor, message_at(message));
     KZ_TRY(const Json value, Json::parse(json));
     return encode_protobuf(*descriptor, value);
+  }
+
+  // The rules are options, which the parser has dropped. A schema that has any imports their definitions.
+  std::vector<std::string> ignored_rules() const override {
+    std::vector<std::string> rules;
+    for (const std::string file : {"buf/validate/validate.proto", "validate/validate.proto"}) {
+      if (pool_.FindFileByName(file) != nullptr) rules.push_back("the options of " + file);
+    }
+    return rules;
   }
 
   Fallible<MessageIndexes> find_message(std::string_view name) const override {

@@ -31,6 +31,16 @@ std::optional<uint64_t> proto_integer(std::string_view text) {
   return integer ? std::optional(static_cast<uint64_t>(*integer)) : std::nullopt;
 }
 
+// Whether only the declared numbers are values, as in proto2. A reader treats any other as an unknown field.
+template <class Enum>
+bool is_closed_enum(const Enum& type) {
+  if constexpr (requires { type.is_closed(); }) {
+    return type.is_closed();
+  } else {
+    return type.file()->syntax() == std::remove_cvref_t<decltype(*type.file())>::SYNTAX_PROTO2;
+  }
+}
+
 // Accepts both base64 alphabets, with or without padding.
 std::optional<std::string> proto_bytes(const Json& json) {
   std::string text = json.text;
@@ -236,7 +246,10 @@ class ProtobufEncoder {
       case Field::CPPTYPE_ENUM: {
         if (json.is(Json::Kind::kNull) && f.enum_type()->full_name() == "google.protobuf.NullValue") return 0;
         const auto* named = json.is(Json::Kind::kString) ? f.enum_type()->FindValueByName(json.text) : nullptr;
-        return named != nullptr ? static_cast<uint64_t>(named->number()) : proto_integer<int32_t>(json.text);
+        if (named != nullptr) return static_cast<uint64_t>(named->number());
+        const auto bits = proto_integer<int32_t>(json.text);
+        const bool is_declared = bits && f.enum_type()->FindValueByNumber(static_cast<int>(*bits)) != nullptr;
+        return is_declared || !is_closed_enum(*f.enum_type()) ? bits : std::nullopt;
       }
       case Field::CPPTYPE_INT32:
         return proto_integer<int32_t>(json.text);

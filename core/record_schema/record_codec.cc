@@ -2,8 +2,10 @@
 
 #include "core/base/result.h"
 #include "core/kafka/internal_topics.h"
+#include "core/record_schema/exact_json.h"
 #include "core/record_schema/internal_records.h"
 #include "core/record_schema/protobuf_wire.h"
+#include "core/text/join.h"
 
 namespace kz::schema {
 namespace {
@@ -87,6 +89,16 @@ Fallible<std::string> encode_part(const ChosenSchema& schema, std::string_view j
   const MessageIndexes message = message_or_first(schema);
   KZ_TRY(const std::string data, schema.codec->encode(json, message));
   return schema.id == 0 ? data : wire_prefix(schema.id, message) + data;
+}
+
+std::vector<std::string> encoding_warnings(const ChosenSchema& key_schema, const ChosenSchema& value_schema) {
+  std::vector<std::string> warnings;
+  for (const auto& [part, codec] : {std::pair("key", key_schema.codec), std::pair("value", value_schema.codec)}) {
+    const std::string rules = codec == nullptr ? "" : join(codec->ignored_rules(), ", ");
+    if (rules.empty()) continue;
+    warnings.push_back(fmt::format("kz does not apply {} in the {}'s schema", shortened(rules, kErrorBytesMax), part));
+  }
+  return warnings;
 }
 
 DecodedRecord decode_record(SchemaCatalog& catalog, const DecodeOptions& options, std::string_view topic,

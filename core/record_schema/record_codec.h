@@ -18,6 +18,8 @@ struct ChosenSchema {
 
 // Encodes JSON in Confluent's wire format, or without a prefix if the schema has no id.
 Fallible<std::string> encode_part(const ChosenSchema& schema, std::string_view json);
+// A sentence for each schema that declares rules which encode_part() does not apply. A codec may be null.
+std::vector<std::string> encoding_warnings(const ChosenSchema& key_schema, const ChosenSchema& value_schema);
 
 // The key or the value of a record.
 struct RecordPart {

@@ -96,7 +96,12 @@ HEAVY_HEADERS = {
     "CLI/": "cmd/cli/",
     "toml++/": ("cmd/cli/", "cmd/deploy/spec_syntax.h"),
     "google/protobuf/": "core/record_schema/protobuf",
-    "re2/": ("core/admin/browse/record_filter.cc", "core/kafka/topic_regex.cc", "core/jmx/pattern.cc"),
+    "re2/": (
+        "core/admin/browse/record_filter.cc",
+        "core/kafka/topic_regex.cc",
+        "core/jmx/pattern.cc",
+        "core/record_schema/json_patterns.cc",
+    ),
     "yaml.h": "core/jmx/yaml.cc",
 }
 BANNED_IN_CORE = {

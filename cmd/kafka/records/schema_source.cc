@@ -36,7 +36,8 @@ schema::DecodedRecord SchemaSource::decode(const admin::Record& record) {
 
 Fallible<schema::ChosenSchema> SchemaSource::load(const std::string& name, const std::string& subject) {
   const auto key = registered_schema_key(name, subject);
-  if (!key && !name.contains('.')) return failure(std::string("expected a file, ") + kRegisteredSchemaForms);
+  if (!key && !name.contains('.') && !name.contains('/'))
+    return failure(std::string("expected a file, ") + kRegisteredSchemaForms);
   if (!key) return load_schema_file(name);
   for (;; fetch()) {
     if (auto chosen = schemas_.choose(*key)) return std::move(*chosen);

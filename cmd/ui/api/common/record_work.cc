@@ -208,6 +208,8 @@ Task<ApiResult<std::vector<admin::NewRecord>>> RecordWork::encode(std::vector<ad
   KZ_CO_TRY(const auto key_schema, co_await choose("key", key));
   KZ_CO_TRY(const auto value_schema, co_await choose("value", value));
   if (key_schema.codec == nullptr && value_schema.codec == nullptr) co_return std::move(records);
+  for (const std::string& text : schema::encoding_warnings(key_schema, value_schema))
+    call_.change.warnings.push_back(text + ".");
   struct Encoding {
     admin::NewRecord record;
     Fallible<void> result{};

@@ -123,7 +123,7 @@ TEST_CASE("Errors are short and keep their reason") {
   CHECK(encoded(*avro(R"({"type":"enum","name":"E","symbols":[")" + name + R"("]})"), "7").ends_with("..., not 7"));
   CHECK(compile_avro('"' + name + '"').error().text().size() == kErrorBytesMax + 3);
   const auto thrown = compile_guarded("", {}, []() -> Fallible<std::unique_ptr<Codec>> { throw std::bad_alloc(); });
-  CHECK(thrown.error().text().starts_with("internal error"));
+  CHECK(thrown.error().text() == "there is not enough memory for it");
 }
 
 TEST_CASE("Avro limits the work, and not only the number of values") {

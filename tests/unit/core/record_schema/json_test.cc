@@ -65,7 +65,7 @@ TEST_CASE("A $ref does not reject a valid value") {
   CHECK(checked(R"({"items":{"$ref":"b.json"},"$defs":{"b":{"$id":"b.json"}}})", "[1]") == "[1]");
   CHECK(checked(R"({"x":false,"items":{"$id":"b.json","x":true,"items":{"$ref":"#/x"}}})", "[[1]]") == "[[1]]");
   const std::string beside = R"("items":{"$ref":"#/x","type":"string"},"x":{}})";
-  CHECK(checked("{" + beside, "[1]") == "[1]");
+  CHECK(checked("{" + beside, R"(["a"])") == R"(["a"])");
   CHECK(checked(R"({"$schema":"https://json-schema.org/draft/2020-12/schema",)" + beside, "[1]").contains("violates"));
 }
 
