@@ -22,6 +22,7 @@
 #include "core/admin/browse/record_scan.h"
 #include "core/admin/browse/topic_offsets.h"
 #include "core/admin/configs.h"
+#include "core/admin/import_checks.h"
 #include "core/base/error_text.h"
 #include "core/base/file_descriptor.h"
 #include "core/bytes/siphash.h"
@@ -276,7 +277,7 @@ Done scan_partition(Tool& tool, const TopicPartition& tp, MissingRecords& missin
 }
 
 // Calls `each` for the saved records that the partition lacks. Returns the number of those that are left out, because
-// they may have been deleted on purpose.
+// they may have been deleted on purpose, or have expired.
 std::expected<size_t, ToolError> for_each_missing_record(Tool& tool, const SavedRecords& saved,
                                                          const std::function<Done(admin::Record)>& each) {
   KZ_RETURN_IF_ERROR(check_same_topic(tool, saved));
@@ -306,13 +307,19 @@ std::expected<size_t, ToolError> for_each_missing_record(Tool& tool, const Saved
   const bool newer_were_deleted = log_start > saved.name.first;
   const int64_t tombstones_kept_since_ms =
       wall_ms() - parse_integer_in<int64_t>(setting("delete.retention.ms"), 0).value_or(0);
-  size_t deleted = 0;
+  const auto retention = admin::TimestampRetention::of(configs.at(saved.tp.topic));
+  size_t deleted = 0, expired = 0;
   KZ_RETURN_IF_ERROR(saved.for_each_record([&](admin::Record record) {
     if (!missing.take_missing(record)) return Done{};
     const bool key_was_deleted =
         record.timestamp_ms <= tombstones_kept_since_ms && missing.may_have_lost_tombstone(record, end);
-    if (!newer_were_deleted && !key_was_deleted) return each(std::move(record));
-    ++deleted;
+    if (newer_were_deleted || key_was_deleted) {
+      ++deleted;
+    } else if (retention.has_expired(record.timestamp_ms, wall_ms())) {
+      ++expired;
+    } else {
+      return each(std::move(record));
+    }
     return Done{};
   }));
   if (deleted > 0) {
@@ -324,7 +331,12 @@ std::expected<size_t, ToolError> for_each_missing_record(Tool& tool, const Saved
                            : "a tombstone that has expired may have deleted their keys",
         shell_quote_for_display(saved.dir)));
   }
-  return deleted;
+  if (expired > 0) {
+    hint(fmt::format("leaving out {} record{} that the topic's retention has expired; to keep them, raise it with {}",
+                     expired, expired == 1 ? "" : "s",
+                     suggest({"kz", "configs", "set", saved.tp.topic, "retention.ms=MS"})));
+  }
+  return deleted + expired;
 }
 
 // Ends the broker's report of the records.

@@ -95,6 +95,15 @@ def test_replay_produces_each_missing_record_once(cluster, stored, saved, policy
         assert cluster.tool("consume", topic, check=0).stdout.split() == before + missing.split()
 
 
+def test_replay_leaves_out_an_expired_record_until_the_retention_is_raised(cluster):
+    topic, directory = prepare(cluster, "", f"a=old@{-8 * 86_400_000} b=new@0")
+    assert "leaving out 1 record that" in cluster.tool("set-aside", directory, "--replay", check=0).stderr
+    assert cluster.tool("consume", topic, check=0).stdout.split() == ["new"]
+    cluster.tool("configs", "set", topic, "retention.ms=-1", check=0)
+    cluster.tool("set-aside", directory, "--replay", check=0)
+    assert cluster.tool("consume", topic, check=0).stdout.split() == ["new", "old"]
+
+
 def test_replay_recognizes_records_whose_time_the_broker_has_set(cluster):
     topic, directory = prepare(cluster, "a=1@0", "a=1@0 a=1@1 b=2@2", "message.timestamp.type=LogAppendTime")
     for each in (directory, copy_of(directory)):
