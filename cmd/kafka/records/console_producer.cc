@@ -24,7 +24,9 @@
 #include "cmd/process/logging.h"
 #include "core/base/log.h"
 #include "core/client/producer/producer.h"
+#include "core/text/byte_order_mark.h"
 #include "core/text/properties.h"
+#include "core/text/text.h"
 #include "core/text/utf8.h"
 #include "storage/fs.h"
 
@@ -32,6 +34,8 @@ namespace kz::cmd {
 namespace {
 
 constexpr size_t kReadBytes = 256 * 1024;
+// A line may exceed max.request.size by this much. The producer then rejects it, and the next lines are still sent.
+constexpr size_t kLineExcessBytesMax = size_t{32} << 20;
 constexpr int kFlushAfterSignalMs = 3000;
 
 int g_stop = -1;  // an eventfd that is signaled to stop reading standard input
@@ -204,30 +208,57 @@ void merge(ClientConfig& config, const Parsed& parsed, const char* key, const ch
   if (parsed.has(option) || !config.has(key)) config.set(key, parsed.get(option));
 }
 
-int read_lines(const Invocation& invocation, ProducerFeed& feed, const LineReaderOptions& reader, bool sync) {
+// `properties` are from the command line. In a properties file, \t is a tab already.
+void unescape_separators(const Invocation& invocation, std::map<std::string, std::string>& properties) {
+  for (auto& [key, value] : properties) {
+    const bool is_literal = key == "key.separator" || key == "headers.delimiter" || key == "headers.key.separator";
+    if (!is_literal || !value.contains("\\t")) continue;
+    if (invocation.by_own_name()) {
+      value = unescape_separator(value);
+    } else {
+      hint(fmt::format(R"({} has a backslash and a t, not a tab; for a tab, write $'\t' in the shell)", key));
+    }
+  }
+}
+
+int read_lines(const Invocation& invocation, ProducerFeed& feed, const LineReaderOptions& reader, bool sync,
+               size_t line_bytes_max) {
+  // Apache's tool fails at a blank line if it needs a separator.
+  const bool skips_blank =
+      invocation.by_own_name() && (reader.parse_key || reader.parse_headers) && !reader.ignore_error;
   const bool prompt = isatty(0) && isatty(1);
   LineSplitter splitter;
   std::vector<char> input(kReadBytes);
   Chunk chunk;
   ParsedLine line;
   std::string repaired;
-  int64_t number = 0;
+  bool reported_repair = false;
+  int64_t number = 0;  // of the last line that is done
   std::optional<ToolError> error;
   const auto on_line = [&](std::string_view raw) {
     if (error || (sync && feed.ended())) return;
-    ++number;
-    const std::string_view text = repair_utf8(raw, repaired) ? std::string_view(repaired) : raw;
-    if (auto ok = parse_line(reader, text, number, line); !ok) {
-      error = ok.error();
+    if (number == 0) raw = without_byte_order_mark(raw);
+    const bool was_repaired = repair_utf8(raw, repaired);
+    if (was_repaired && !std::exchange(reported_repair, true)) {
+      hint(
+          fmt::format("line {} is not UTF-8. Here and in later lines, invalid bytes become U+FFFD; convert the input "
+                      "with iconv, or use `kz produce`, which keeps the bytes",
+                      number + 1));
+    }
+    if (auto ok = parse_line(reader, was_repaired ? std::string_view(repaired) : raw, number + 1, line); !ok) {
+      ++number;
+      if (!skips_blank || prompt || !trim(raw).empty()) error = ok.error();
       return;
     }
-    Chunk::Record& r = chunk.records.emplace_back();
+    Chunk::Record r;
     r.key = chunk.add(line.key);
     r.value = chunk.add(line.value);
     for (const auto& [key, value] : line.headers) {
       const auto k = chunk.add(key);
       r.headers.emplace_back(k, chunk.add(value));
     }
+    chunk.records.push_back(std::move(r));
+    ++number;
     if (sync) {
       feed.push(std::exchange(chunk, {}));
       feed.flush();
@@ -241,17 +272,25 @@ int read_lines(const Invocation& invocation, ProducerFeed& feed, const LineReade
   if (prompt && write(1, ">", 1) != 1) return 1;
   while (!error && input_ready()) {
     const ssize_t n = read(0, input.data(), input.size());
-    if (n < 0 && errno == EINTR) continue;
+    if (n < 0 && (errno == EINTR || errno == EAGAIN)) continue;
     if (n < 0) {
       error = ToolError("java.io.IOException", std::strerror(errno), "cannot read standard input");
       break;
     }
+    try {
+      n == 0 ? splitter.finish(on_line) : splitter.feed({input.data(), static_cast<size_t>(n)}, on_line);
+    } catch (const std::bad_alloc&) {
+      error = message_only_error(fmt::format("standard input, line {}: not enough memory for it", number + 1));
+    }
     if (n == 0) {
-      splitter.finish(on_line);
       if (prompt) std::puts("");  // so that the shell's prompt starts on a new line
       break;
     }
-    splitter.feed({input.data(), static_cast<size_t>(n)}, on_line);
+    if (!error && splitter.buffered_bytes() > line_bytes_max) {
+      error = message_only_error(
+          fmt::format("standard input, line {}: it has more than {} bytes", number + 1, line_bytes_max),
+          "each line is one record, which max.request.size limits; this line and the later ones were not sent");
+    }
     if (!chunk.records.empty()) feed.push(std::exchange(chunk, {}));
   }
   if (!chunk.records.empty()) feed.push(std::exchange(chunk, {}));
@@ -290,7 +329,9 @@ int run_producer(const Invocation& invocation, const Parsed& parsed) {
     if (!loaded) return report_trace(invocation, loaded.error());
     reader_properties = std::move(*loaded);
   }
-  for (auto& [key, value] : key_values(parsed.all("property"))) reader_properties[key] = value;
+  auto given = key_values(parsed.all("property"));
+  unescape_separators(invocation, given);
+  for (auto& [key, value] : given) reader_properties[key] = value;
   std::vector<std::string> unknown;
   const auto reader = line_reader_options(reader_properties, unknown);
   if (!reader) return report_trace(invocation, reader.error());
@@ -325,7 +366,8 @@ int run_producer(const Invocation& invocation, const Parsed& parsed) {
   catch_end_signals(g_stop);
   ProducerFeed feed(config, std::move(*setup), parsed.get("topic"));
   if (parsed.has("sync")) feed.suppress_error_log();
-  return read_lines(invocation, feed, *reader, parsed.has("sync"));
+  return read_lines(invocation, feed, *reader, parsed.has("sync"),
+                    static_cast<size_t>(config.number("max.request.size")) + kLineExcessBytesMax);
 }
 
 }  // namespace

@@ -137,6 +137,16 @@ size_t LineSplitter::find_end(std::string_view data) {
   return newline == nullptr ? std::string_view::npos : first;
 }
 
+std::string unescape_separator(std::string_view typed) {
+  std::string separator;
+  for (size_t i = 0; i < typed.size(); ++i) {
+    const std::string_view pair = typed.substr(i, 2);
+    separator += pair == "\\t" ? '\t' : typed[i];
+    if (pair == "\\t" || pair == "\\\\") ++i;
+  }
+  return separator;
+}
+
 bool is_true(std::string_view text) { return lower(trim(text)) == "true"; }
 
 }  // namespace kz::cmd

@@ -70,6 +70,8 @@ class LineSplitter {
       data.remove_prefix(end + 1);
     }
   }
+  // The length of the line that has not ended yet.
+  size_t buffered_bytes() const { return rest_.size(); }
   // Call at the end of the input. Emits the last line if it has no terminator.
   template <class F>
   void finish(F&& line) {
@@ -82,6 +84,9 @@ class LineSplitter {
   std::string rest_;
   bool skip_newline_ = false;
 };
+
+// Returns the separator that the user means by `typed`: \t is a tab, and \\ is a backslash.
+std::string unescape_separator(std::string_view typed);
 
 // Like trim().equalsIgnoreCase("true"), which is how Apache's tools parse boolean properties.
 bool is_true(std::string_view text);

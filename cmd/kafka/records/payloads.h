@@ -16,6 +16,8 @@ namespace kz::cmd {
 // Generates random uppercase letters, randomly chosen entries of a file, or ascending numbers.
 class Payloads {
  public:
+  static constexpr int64_t kBytesMax = int64_t{256} << 20;  // of one payload, and of a file
+
   static Payloads of_size(size_t bytes, int64_t seed = 0);
   static Payloads of_numbers();  // "0", "1", ...
   // Fails if the file is unreadable or empty. `delimiter` is a regular expression.

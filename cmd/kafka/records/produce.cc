@@ -17,16 +17,20 @@
 
 #include "cmd/cli/command_line.h"
 #include "cmd/kafka/records/client_setup.h"
+#include "cmd/kafka/records/line_reader.h"
 #include "cmd/kafka/records/schema_source.h"
 #include "cmd/kafka_client/grant_hint.h"
 #include "cmd/kafka_client/plain_error.h"
 #include "cmd/process/end_signal.h"
 #include "cmd/process/logging.h"
+#include "cmd/process/wall_clock.h"
 #include "cmd/tool/tool.h"
 #include "core/admin/browse/record.h"
 #include "core/admin/browse/topic_offsets.h"
+#include "core/admin/import_checks.h"
 #include "core/base/failure.h"
 #include "core/base/file_descriptor.h"
+#include "core/text/byte_order_mark.h"
 #include "core/text/text.h"
 
 namespace kz::cmd {
@@ -36,6 +40,9 @@ constexpr size_t kProduceReadBytes = size_t{256} << 10;
 constexpr size_t kProduceBufferBytes = size_t{16} << 20;
 // The topic's max.message.bytes should decide what is too large. This stays below socket.request.max.bytes.
 constexpr size_t kProduceRequestBytesMax = size_t{64} << 20;
+constexpr size_t kProduceLineBytesMax = 2 * kProduceRequestBytesMax;  // JSON is longer than the record
+constexpr size_t kProduceBatchBytes = size_t{4} << 20;
+constexpr size_t kProduceCopies = 3;  // of a record, while the producer batches, compresses and sends it
 constexpr int kInputPollMs = 100;
 constexpr int kProduceWaitAfterSignalMs = 3000;
 
@@ -58,7 +65,7 @@ constexpr Option kProduceOptions[] = {
     {.name = "key-separator",
      .kind = ArgKind::kString,
      .metavar = "TEXT",
-     .help = "Split each line into key and value at the first occurrence of TEXT.",
+     .help = "Split each line into key and value at the first occurrence of TEXT. \\t is a tab.",
      .short_name = 'K'},
     {.name = "header",
      .kind = ArgKind::kString,
@@ -73,6 +80,10 @@ constexpr Option kProduceOptions[] = {
      .help = "Send all records to this partition.",
      .short_name = 'p'},
     {.name = "repartition", .help = "Ignore the partitions in jsonl input and choose them by key."},
+    {.name = "keep-partitions",
+     .help =
+         "Keep a partition in jsonl input even if neither Java's nor librdkafka's partitioner chooses it for the key."},
+    {.name = "allow-expired", .help = "Write jsonl input even if its timestamps are older than the topic's retention."},
     {.name = "compression",
      .kind = ArgKind::kString,
      .metavar = "CODEC",
@@ -99,11 +110,23 @@ struct InputRules {
   std::optional<int32_t> partition{};
   bool tombstone = false;
   bool repartition = false;
+  bool keep_partitions = false;
   schema::ChosenSchema key_schema{}, value_schema{};
+
+  // Whether the line is blank, and cannot be a record.
+  bool skips(std::string_view line) const {
+    if (format == "file" || (tombstone && key) || !trim(line).empty()) return false;
+    if (key_separator) return !line.contains(*key_separator);
+    return format == "jsonl" || (tombstone ? key_schema : value_schema).codec != nullptr;
+  }
 
   Fallible<admin::NewRecord> record_of(std::string_view text) const {
     admin::NewRecord record;
     if (format == "jsonl") {
+      if (!trim(text).starts_with('{') || !trim(text).ends_with('}')) {
+        return failure("expected one whole JSON object on each line, and nothing else",
+                       "use `kz consume -o jsonl`, or convert an array with `jq -c '.[]'` and objects with `jq -c .`");
+      }
       auto parsed = admin::parse_record(text);
       if (!parsed) return failure(parsed.error().message);
       record = std::move(*parsed);
@@ -111,7 +134,10 @@ struct InputRules {
       record.key = text;
     } else if (key_separator) {
       const size_t at = text.find(*key_separator);
-      if (at == std::string_view::npos) return failure("the key separator '" + *key_separator + "' is missing");
+      if (at == std::string_view::npos) {
+        return failure("the key separator " + (key_separator == "\t" ? "(a tab)" : "'" + *key_separator + "'") +
+                       " is missing");
+      }
       record.key = text.substr(0, at);
       record.value = text.substr(at + key_separator->size());
     } else {
@@ -131,9 +157,10 @@ std::expected<InputRules, UsageError> input_rules(const Parsed& parsed) {
   if (parsed.words().empty()) return std::unexpected(UsageError{"the topic is missing", "", kListTopicsHint});
   InputRules rules{.format = parsed.get("input"),
                    .key = parsed.maybe("key"),
-                   .key_separator = parsed.maybe("key-separator"),
+                   .key_separator = parsed.maybe("key-separator").transform(unescape_separator),
                    .tombstone = parsed.has("tombstone"),
-                   .repartition = parsed.has("repartition")};
+                   .repartition = parsed.has("repartition"),
+                   .keep_partitions = parsed.has("keep-partitions")};
   if (parsed.has("partition")) rules.partition = parsed.number32("partition");
   if (rules.key_separator && (rules.key || rules.tombstone)) {
     return reject("--key-separator cannot be combined with --key or --tombstone");
@@ -142,8 +169,11 @@ std::expected<InputRules, UsageError> input_rules(const Parsed& parsed) {
   if (rules.format != "lines" && (rules.key_separator || rules.tombstone)) {
     return reject("--key-separator and --tombstone cannot be combined with --input " + rules.format);
   }
-  if (rules.repartition && (rules.format != "jsonl" || rules.partition)) {
-    return reject("--repartition needs --input jsonl and cannot be combined with --partition");
+  for (const std::string option : {"repartition", "keep-partitions", "allow-expired"}) {
+    if (parsed.has(option) && rules.format != "jsonl") return reject("--" + option + " needs --input jsonl");
+  }
+  if (rules.repartition + rules.keep_partitions + rules.partition.has_value() > 1) {
+    return reject("only one of --partition, --repartition and --keep-partitions can be used");
   }
   if (rules.tombstone && rules.key && parsed.words().size() > 1) return reject("--tombstone with --key reads no file");
   if (auto error = check_message_options(parsed)) return std::unexpected(std::move(*error));
@@ -159,6 +189,56 @@ std::expected<InputRules, UsageError> input_rules(const Parsed& parsed) {
     rules.headers.push_back({header.substr(0, at), header.substr(at + 1)});
   }
   return rules;
+}
+
+// Decides whether the topic can take a record with the partition and the timestamp that the input gives it.
+struct Destination {
+  std::string topic{};
+  int32_t partition_count = 0;
+  bool checks_keys = true;
+  admin::TimestampRetention retention{};
+  std::string retention_note{};  // why the retention is unknown; printed at the first record with a timestamp
+
+  Done admit(const admin::NewRecord& record) {
+    const auto reject = [](std::string message, std::string remedy) {
+      return std::unexpected(message_only_error(std::move(message), std::move(remedy)));
+    };
+    if (record.partition >= partition_count) {
+      return reject(fmt::format("the topic has no partition {}", *record.partition),
+                    "add partitions with " + suggest({"kz", "topics", "--alter"}) +
+                        ", or use --repartition to choose the partitions by key");
+    }
+    if (checks_keys && record.partition &&
+        !admin::is_default_partition(admin::view_of(record.key), *record.partition, partition_count)) {
+      return reject(fmt::format("neither Java's nor librdkafka's partitioner chooses partition {} of {} for this key, "
+                                "so its later records would go to another one",
+                                *record.partition, partition_count),
+                    "use --repartition to choose the partitions by key, or --keep-partitions if your producers have "
+                    "another partitioner");
+    }
+    if (!record.timestamp_ms) return {};
+    if (!retention_note.empty()) hint(std::exchange(retention_note, {}));
+    if (!retention.has_expired(*record.timestamp_ms, wall_ms())) return {};
+    return reject(fmt::format("the timestamp {} is older than the topic's retention.ms={}, so the next retention check "
+                              "may delete the record",
+                              *record.timestamp_ms, *retention.retention_ms),
+                  "raise the retention with " + suggest({"kz", "configs", "set", topic, "retention.ms=MS"}) +
+                      " (-1 for no limit), or use --allow-expired");
+  }
+};
+
+Destination describe_destination(Tool& tool, const InputRules& rules, const std::string& topic, size_t partitions) {
+  Destination destination{.topic = topic,
+                          .partition_count = static_cast<int32_t>(partitions),
+                          .checks_keys = !rules.partition && !rules.keep_partitions};
+  if (rules.format != "jsonl" || tool.options.has("allow-expired")) return destination;
+  if (const auto configs = tool.session.run(admin::describe_topic_configs, {topic})) {
+    destination.retention = admin::TimestampRetention::of(configs->at(topic));
+  } else {
+    destination.retention_note =
+        "the timestamps are not compared with the topic's retention, which cannot be read: " + configs.error().message;
+  }
+  return destination;
 }
 
 // Sends records with a producer on its own reactor. Call the methods from the tool's thread.
@@ -296,25 +376,35 @@ class RecordSink {
   ClientSession session_;
 };
 
+// Throws std::bad_alloc if this much memory is not available. On the reactor, that exception would end the process.
+void probe_memory(size_t bytes) {
+  void* volatile block = ::operator new(bytes);
+  ::operator delete(block);
+}
+
 // Reads the inputs one after the other and passes their records to the sink. Stops at the first error.
 class InputFeeder {
  public:
-  InputFeeder(const InputRules& rules, size_t partition_count, RecordSink& sink)
-      : rules_(rules), partition_count_(partition_count), sink_(sink) {}
+  InputFeeder(const InputRules& rules, Destination destination, RecordSink& sink)
+      : rules_(rules), destination_(std::move(destination)), sink_(sink) {}
 
   // "-" is standard input.
   void feed_file(const std::string& path) {
     if (stopped()) return;
     sources_.emplace_back(line_, path == "-" ? "standard input" : path);
-    if (path == "-") return feed_descriptor(STDIN_FILENO);
-    const FileDescriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-    if (!file) return fail_to_read();
-    feed_descriptor(file.get());
+    const FileDescriptor file(path == "-" ? -1 : ::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+    if (path != "-" && !file) return fail_to_read();
+    try {
+      feed_descriptor(file ? file.get() : STDIN_FILENO);
+    } catch (const std::bad_alloc&) {
+      error_ = message_only_error(location(line_ + 1) + "not enough memory for it");
+    }
+    send_batch();
   }
   void feed_key(const std::string& key) {
     sources_.emplace_back(line_, "--key");
     add(key);
-    sink_.send(std::exchange(batch_, {}));
+    send_batch();
   }
   // Waits for the outstanding records and returns the first error.
   Done finish() {
@@ -354,25 +444,50 @@ class InputFeeder {
     return fmt::format("{}, line {}", source->second, line - source->first);
   }
 
-  void add(std::string_view text) {
-    ++line_;
-    if (error_ || (rules_.format == "jsonl" && trim(text).empty())) return;
-    auto record = rules_.record_of(text);
-    if (!record) {
-      error_ = message_only_error(location(line_) + record.error().text());
-    } else if (record->partition && static_cast<size_t>(*record->partition) >= partition_count_) {
-      error_ = message_only_error(fmt::format("{}the topic has no partition {}", location(line_), *record->partition),
-                                  "add partitions with " + suggest({"kz", "topics", "--alter"}) +
-                                      ", or use --repartition to choose the partitions by key");
-    } else {
-      batch_.push_back({line_, std::move(*record)});
-    }
+  bool at_first_line() const { return line_ == sources_.back().first; }
+
+  void send_batch() {
+    batch_bytes_ = 0;
+    sink_.send(std::exchange(batch_, {}));
   }
 
+  Done add_record(std::string_view text) {
+    // Without a schema, a file that is one value may be binary.
+    if (at_first_line() && (rules_.format != "file" || rules_.value_schema.codec != nullptr)) {
+      if (has_utf16_mark(text)) return std::unexpected(message_only_error(kUtf16Error));
+      text = without_byte_order_mark(text);
+    }
+    if (rules_.skips(text)) return {};
+    auto record = rules_.record_of(text);
+    if (!record) return std::unexpected(message_only_error(record.error().text()));
+    KZ_RETURN_IF_ERROR(destination_.admit(*record));
+    // Options and a schema's defaults can make a record much larger than its line.
+    for (const auto* part : {&record->key, &record->value}) batch_bytes_ += *part ? (*part)->size() : 0;
+    for (const auto& header : rules_.headers) batch_bytes_ += sizeof header + header.key.size() + header.value->size();
+    if (text.size() > kProduceBatchBytes) probe_memory(kProduceCopies * text.size());
+    batch_.push_back({line_ + 1, std::move(*record)});
+    return {};
+  }
+
+  void add(std::string_view text) {
+    if (error_) return;
+    Done added = add_record(text);
+    ++line_;
+    if (!added) {
+      error_ = std::move(added.error());
+      error_->message.insert(0, location(line_));
+    }
+    if (batch_bytes_ >= kProduceBatchBytes) send_batch();
+  }
+
+  static bool is_empty_line(std::string_view text) { return text == "\n" || text == "\r\n"; }
+
   // Removes the complete lines from `text`. A line ends with LF or CRLF. Unlike in console-producer, a lone CR is data.
-  void add_complete_lines(std::string& text) {
+  // With `saved`, an empty line stays until it is known not to be the last one, which editors tend to add.
+  void add_complete_lines(std::string& text, bool saved) {
     size_t begin = 0;
     for (size_t end = 0; (end = text.find('\n', begin)) != std::string::npos; begin = end + 1) {
+      if (saved && !at_first_line() && is_empty_line(std::string_view(text).substr(begin))) break;
       std::string_view line = std::string_view(text).substr(begin, end - begin);
       if (line.ends_with('\r')) line.remove_suffix(1);
       add(line);
@@ -380,10 +495,22 @@ class InputFeeder {
     text.erase(0, begin);
   }
 
+  // `rest` is what add_complete_lines() has left at the end of an input.
+  void add_last_line(std::string_view rest) {
+    if (at_first_line() && trim(rest).contains('\r') && !has_utf16_mark(rest)) {
+      hint(sources_.back().second + " is one line, because a CR alone does not end one; `tr '\\r' '\\n'` converts it");
+    }
+    if (!is_empty_line(rest)) {
+      if (!without_byte_order_mark(rest).empty()) add(rest);
+      return;
+    }
+    ++line_;
+    if (!error_ && !rules_.skips("")) hint(location(line_) + "the last line is empty, and was not sent as a record");
+  }
+
   void feed_descriptor(int fd) {
-    const bool whole = rules_.format == "file";
+    const bool whole = rules_.format == "file", saved = isatty(fd) == 0;
     std::string buffer(kProduceReadBytes, '\0'), contents;
-    size_t unsplit_bytes = 0;
     for (ssize_t size = -1; size != 0 && !stopped();) {
       // The timeout lets a failed delivery end the command while the input is idle.
       pollfd input{.fd = fd, .events = POLLIN, .revents = 0};
@@ -392,24 +519,26 @@ class InputFeeder {
       if (size < 0 && (errno == EINTR || errno == EAGAIN)) continue;
       if (size < 0) return fail_to_read();
       const std::string_view data(buffer.data(), static_cast<size_t>(size));
-      const uint64_t line_before = line_;
-      contents += data;
-      if (!whole && data.contains('\n')) add_complete_lines(contents);
-      if (size == 0 && (whole || !contents.empty())) add(contents);
-      unsplit_bytes = line_ == line_before ? unsplit_bytes + data.size() : 0;
-      if (unsplit_bytes > 2 * kProduceRequestBytesMax) {
-        error_ = message_only_error(location(line_ + 1) + "the record is too large");
+      if (contents.size() + data.size() > kProduceLineBytesMax) {
+        error_ = message_only_error(
+            fmt::format("{}the record is too large: more than {} bytes", location(line_ + 1), kProduceLineBytesMax));
+        return;
       }
-      sink_.send(std::exchange(batch_, {}));
+      const bool has_line = data.contains('\n') || is_empty_line(contents);
+      contents += data;
+      if (!whole && has_line) add_complete_lines(contents, saved);
+      if (size == 0) whole ? add(contents) : add_last_line(contents);
+      send_batch();
     }
   }
 
   const InputRules& rules_;
-  size_t partition_count_;
+  Destination destination_;
   RecordSink& sink_;
   uint64_t line_ = 0;                                      // counted across all inputs
   std::vector<std::pair<uint64_t, std::string>> sources_;  // the number of lines before each input, and its name
   std::vector<RecordSink::Numbered> batch_;
+  size_t batch_bytes_ = 0;
   std::optional<ToolError> error_;
   bool interrupted_ = false;  // a signal arrived before the end of the input
 };
@@ -452,9 +581,11 @@ Done produce_input(Tool& tool, InputRules rules) {
     KZ_TRY(SchemaSource schemas, SchemaSource::open(tool));
     KZ_TRY(rules.key_schema, schemas.choose("key", topic));
     KZ_TRY(rules.value_schema, schemas.choose("value", topic));
+    for (const std::string& text : schema::encoding_warnings(rules.key_schema, rules.value_schema)) hint(text);
   }
+  Destination destination = describe_destination(tool, rules, topic, metadata->at(topic).partitions.size());
   KZ_TRY(const auto sink, open_sink(tool.options, topic));
-  InputFeeder feeder(rules, metadata->at(topic).partitions.size(), *sink);
+  InputFeeder feeder(rules, std::move(destination), *sink);
   std::vector<std::string> files(tool.options.words().begin() + 1, tool.options.words().end());
   catch_end_signals();
   const bool interactive = isatty(STDERR_FILENO) == 1;
@@ -509,7 +640,8 @@ const Command kProduceCommand{
     .description =
         "Reads the FILEs, or standard input, and writes their records to TOPIC with acks=all. The topic must exist. "
         "Stops at the first invalid line or rejected record, names that line, and exits with status 1. With --input "
-        "jsonl, the records keep their partitions, timestamps, keys and headers.",
+        "jsonl, the records keep their partitions, timestamps, keys and headers. The import then also stops at a "
+        "record that the topic's retention has expired, or whose key belongs in another partition.",
     .options = kProduceOptions,
     .grammar = Grammar::kPlain,
     .run = run_produce,

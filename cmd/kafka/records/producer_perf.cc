@@ -169,11 +169,15 @@ std::expected<ClientConfig, ToolError> perf_properties(const Parsed& parsed) {
   return config;
 }
 
-std::expected<Payloads, ToolError> make_payloads(const Parsed& parsed, Output& out) {
+std::expected<Payloads, ToolError> make_payloads(const Invocation& invocation, const Parsed& parsed, Output& out) try {
   const int64_t seed = parsed.number("random-seed");
   if (parsed.has("payload-monotonic")) return Payloads::of_numbers();
   if (!parsed.has("payload-file")) {
     const int64_t bytes = parsed.number("record-size");
+    if (bytes > Payloads::kBytesMax) {
+      return std::unexpected(
+          illegal_argument(fmt::format("--record-size {} is above the limit of {} bytes", bytes, Payloads::kBytesMax)));
+    }
     if (bytes >= 0) return Payloads::of_size(static_cast<size_t>(bytes), seed);
     return std::unexpected(
         ToolError("java.lang.NegativeArraySizeException", std::to_string(bytes), "--record-size is a number of bytes"));
@@ -182,9 +186,14 @@ std::expected<Payloads, ToolError> make_payloads(const Parsed& parsed, Output& o
   const std::string delimiter = parsed.get("payload-delimiter");
   out.line("Reading payloads from: " + storage::absolute_path(path));
   out.flush();
-  auto payloads = Payloads::of_file(path, delimiter == "\\n" ? "\n" : delimiter, seed);
+  const std::string line_end = invocation.by_own_name() ? "\r?\n" : "\n";  // Apache's tool sends the CR
+  auto payloads = Payloads::of_file(path, delimiter == "\\n" ? line_end : delimiter, seed);
   if (payloads) out.line("Number of messages read: " + std::to_string(payloads->count()));
   return payloads;
+} catch (const std::bad_alloc&) {
+  const std::string option = parsed.has("payload-file") ? "payload-file" : "record-size";
+  return std::unexpected(
+      message_only_error(fmt::format("--{} {}: not enough memory for it", option, parsed.get(option))));
 }
 
 LoadPlan load_plan(const Parsed& parsed, const ClientConfig& config, double throughput) {
@@ -223,7 +232,7 @@ int run_producer_perf(const Invocation& invocation, const Parsed& parsed) {
   }
   const Format format = format_of(parsed.get("output"));
   Output out;
-  auto payloads = make_payloads(parsed, out);
+  auto payloads = make_payloads(invocation, parsed, out);
   if (!payloads) return report(invocation, payloads.error());
   const auto config = perf_properties(parsed);
   if (!config) return report(invocation, config.error());

@@ -47,7 +47,7 @@ def restore(cluster):
 
 def produce_old_record(cluster, topic):
     record = json.dumps({"key": "k", "value": "v", "timestamp": int(time.time() * 1000) - 10 * DAY_MS})
-    cluster.tool("produce", topic, "--input", "jsonl", input=record + "\n", check=0)
+    cluster.tool("produce", topic, "--input", "jsonl", "--allow-expired", input=record + "\n", check=0)
 
 
 def has_records(cluster, topic):

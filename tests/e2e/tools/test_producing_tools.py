@@ -57,7 +57,7 @@ def test_produce_stores_nothing_after_a_rejected_record(dev, topic):
 def test_produce_says_that_a_later_line_was_in_flight(dev, topic):
     dev.create_topic(topic, 2, "--config", "cleanup.policy=compact")
     lines = '{"partition": 0, "value": "v"}\n{"partition": 1, "key": "k", "value": "v"}\n'
-    error = dev.tool("produce", topic, "--input", "jsonl", input=lines, check=1).stderr
+    error = dev.tool("produce", topic, "--input", "jsonl", "--keep-partitions", input=lines, check=1).stderr
     assert "line 1: " in error and "in flight, so some records up to standard input, line 2 may be stored" in error
 
 

@@ -8,6 +8,7 @@
 #include "cmd/ui/api/handlers/handlers.h"
 #include "core/admin/browse/produce_records.h"
 #include "core/admin/browse/record_page.h"
+#include "core/admin/import_checks.h"
 #include "core/base/saturating_add.h"
 #include "core/text/join.h"
 
@@ -150,6 +151,19 @@ PartEncoding read_encoding(Call& call, const std::string& part, ShellCommand& co
   if (!options.schema.empty()) command.option("--" + part + "-schema", options.schema);
   if (!options.message.empty()) command.option("--" + part + "-message", options.message);
   return encoding;
+}
+
+// Returns 0 if the topic's settings cannot be read.
+Task<size_t> count_expired(Call& call, const std::vector<admin::NewRecord>& records) {
+  if (std::ranges::none_of(records, [](const admin::NewRecord& record) { return record.timestamp_ms >= 0; }))
+    co_return 0;
+  std::vector<std::string> topics{call.topic};
+  const auto configs = co_await admin::describe_topic_configs(call.client(), std::move(topics));
+  if (!configs) co_return 0;
+  const auto retention = admin::TimestampRetention::of(configs->at(call.topic));
+  co_return static_cast<size_t>(std::ranges::count_if(records, [&](const admin::NewRecord& record) {
+    return retention.has_expired(record.timestamp_ms.value_or(-1), call.client().now().wall_ms);
+  }));
 }
 
 // The description has only sizes, because the audit log must not contain records.
@@ -309,6 +323,13 @@ Response produce_records(Call& call) {
   }
   RecordWork work(call);
   KZ_CO_TRY(options.records, co_await work.encode(std::move(options.records), key, value));
+  const auto chooses_partition = [](const admin::NewRecord& record) { return record.key && record.partition; };
+  if (std::ranges::any_of(options.records, chooses_partition)) command.word("--keep-partitions");
+  if (const size_t expired = co_await count_expired(call, options.records); expired > 0) {
+    call.change.warnings.push_back(fmt::format(
+        "Records older than the topic's retention: {}. The next retention check may delete them.", expired));
+    command.word("--allow-expired");
+  }
   call.change.add_command(command.word("--").word(call.topic).standard_input(lines));
   call.needs(kafka::AclOperation::kWrite, kafka::ResourceType::kTopic, call.topic);
   KZ_CO_RETURN_IF_ERROR(co_await admin::verify_partitions(call.client(), std::move(partitions)));

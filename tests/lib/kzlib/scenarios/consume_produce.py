@@ -78,7 +78,7 @@ def check_exact_copy(kz, bootstrap, topic):
     write(bootstrap, topic, AWKWARD, **{"compression.type": "zstd"})
     dump = tool(kz, bootstrap, "consume", topic, "-o", "jsonl").stdout
     assert [json.loads(line)["timestamp"] for line in dump.split("\n")[:-1]] == [1000, 2000, 3000, 4000, 5000]
-    tool(kz, bootstrap, "produce", topic + "-copy", "--input", "jsonl", input=dump)
+    tool(kz, bootstrap, "produce", topic + "-copy", "--input", "jsonl", "--keep-partitions", input=dump)
     assert read(bootstrap, topic + "-copy", 3) == AWKWARD
     assert [
         r["timestamp"] for r in json.loads(tool(kz, bootstrap, "consume", topic, "--tail", 2, "-o", "json").stdout)
