@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <atomic>
 #include <chrono>
+#include <cstdio>
 #include <future>
 
 #include "cmd/cli/command_line.h"
@@ -88,6 +89,7 @@ struct SendPlan {
   std::optional<int64_t> create_time;
   std::string prefix;  // such as "1."
   std::optional<int64_t> keys;
+  bool needs_output = true;  // whether to stop when the events cannot be printed
 };
 
 // Sends ascending numbers and prints the outcome of each. The number is also the record's delivery token, so no other
@@ -125,6 +127,7 @@ class NumberSender {
   void send_burst() {
     timer_ = 0;
     if (stopped_) return;
+    if (plan_.needs_output && out_.failed()) return stop();
     constexpr int64_t kBurst = 200;
     const auto due = static_cast<int64_t>(seconds() * static_cast<double>(plan_.per_second)) + 1;
     const int64_t allowed = plan_.per_second < 0 ? kBurst : std::min(kBurst, due - sent_);
@@ -206,6 +209,8 @@ int run_verifiable_producer(const Invocation& invocation, const Parsed& parsed) 
   if (const int64_t time = parsed.number("message-create-time"); time != -1) plan.create_time = time;
   if (parsed.has("value-prefix")) plan.prefix = std::to_string(parsed.number("value-prefix")) + ".";
   if (parsed.has("repeating-keys")) plan.keys = parsed.number("repeating-keys");
+  // Apache's tool ignores a closed pipe, so a script may rely on getting all of --max-messages.
+  plan.needs_output = invocation.by_own_name() || plan.records < 0;
 
   catch_end_signals();
   Output out;
@@ -244,6 +249,11 @@ int run_verifiable_producer(const Invocation& invocation, const Parsed& parsed) 
         .number("avg_throughput", static_cast<double>(sender->acknowledged()) / std::max(1e-9, sender->seconds()))
         .print(out);
     lost_records = sender->acknowledged() < sender->sent();
+    if (out.failed() && sender->sent() < plan.records) {
+      std::fprintf(stderr, "kz verifiable-producer: stopped after %s of %s records, because the output is closed\n",
+                   std::to_string(sender->sent()).c_str(), std::to_string(plan.records).c_str());
+      lost_records = true;
+    }
     sender.reset();
   });
   const int status = finish_output(out, peer_failed || (lost_records && invocation.by_own_name()) ? 1 : 0);
