@@ -15,6 +15,7 @@
 #include "cmd/tool/tool.h"
 #include "core/base/failure.h"
 #include "core/client/zk/zk_client.h"
+#include "core/text/toml_limits.h"
 #include "storage/fs.h"
 
 namespace kz::cmd {
@@ -51,7 +52,7 @@ Fallible<void> edit_config_file(const std::function<Fallible<std::string>(const 
   KZ_RETURN_IF_ERROR(with_context(fs.create_directories(directory), path));
   // Excludes a simultaneous edit until the process exits.
   if (const int fd = ::open(directory.c_str(), O_RDONLY | O_CLOEXEC); fd >= 0) ::flock(fd, LOCK_EX);
-  const auto text = fs.read_file(path);
+  const auto text = fs.read_file(path, kTomlBytesMax);
   if (!text && text.error().code != Errc::kNotFound) return failure(path, text.error());
   KZ_TRY(const std::string edited, edit(text.value_or("")));
   KZ_RETURN_IF_ERROR(with_context(fs.write_private(path, edited), path));

@@ -221,6 +221,10 @@ int main(int argc, char** argv) {
   int status = 1;
   try {
     status = dispatch(argc, argv);
+  } catch (const std::bad_alloc&) {
+    std::fputs(
+        "kz: out of memory; check the size of the input, and the limits of this process (ulimit -v, ulimit -d)\n",
+        stderr);
   } catch (const std::exception& e) {
     std::fprintf(stderr, "kz: %s\n", e.what());
   }

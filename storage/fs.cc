@@ -3,8 +3,12 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <map>
+#include <optional>
 
+#include "core/base/guarded.h"
 #include "core/base/untrusted_files.h"
+#include "core/text/byte_order_mark.h"
 #include "storage/open_files.h"
 
 namespace kz::storage {
@@ -16,18 +20,47 @@ Status write_whole(FileSystem& fs, const std::string& path, std::string_view con
   return sync ? file->sync() : Status{};
 }
 
-// Reads a file that does not report its size, such as a pipe.
-Result<std::string> read_stream(File& file) {
-  constexpr size_t kChunkBytes = size_t{64} << 10, kStreamBytesMax = size_t{256} << 20;
-  std::string text;
+// The limit for a file that does not report its size, such as a pipe.
+constexpr size_t kStreamBytesMax = size_t{256} << 20;
+
+std::unexpected<Error> larger_than(size_t bytes_max) {
+  return fail(Errc::kTooLarge, "read_file", static_cast<int64_t>(bytes_max));
+}
+
+Result<std::string> read_stream(File& file, size_t bytes_max) {
+  constexpr size_t kChunkBytes = size_t{64} << 10;
+  std::string text, chunk(kChunkBytes, '\0');
   for (size_t got = kChunkBytes; got == kChunkBytes;) {
-    const size_t size = text.size();
-    if (size >= kStreamBytesMax) return fail(Errc::kTooLarge, "read", EFBIG);
-    text.resize(size + kChunkBytes);
-    KZ_TRY(got, file.pread(std::as_writable_bytes(std::span(text).subspan(size)), static_cast<int64_t>(size)));
-    text.resize(size + got);
+    KZ_TRY(got, file.pread(std::as_writable_bytes(std::span(chunk)), std::ssize(text)));
+    if (text.size() + got > bytes_max) return larger_than(bytes_max);
+    text.append(chunk, 0, got);
   }
   return text;
+}
+
+Result<std::string> read_whole(FileSystem& fs, const std::string& path, size_t bytes_max) {
+  if (UntrustedFiles::in_effect()) bytes_max = std::min<size_t>(bytes_max, UntrustedFiles::kBytesMax);
+  KZ_TRY(auto file, fs.open(path, OpenMode::kRead));
+  KZ_TRY(const int64_t size, file->size());
+  if (size == 0) return read_stream(*file, std::min(bytes_max, kStreamBytesMax));
+  if (static_cast<size_t>(size) > bytes_max) return larger_than(bytes_max);
+  std::string text(static_cast<size_t>(size), '\0');
+  KZ_TRY(const size_t got, file->pread(std::as_writable_bytes(std::span(text)), 0));
+  text.resize(got);
+  return text;
+}
+
+// A command reads its configuration several times, but a pipe such as <(...) yields it only once.
+Result<std::string> read_pipe_once(FileSystem& fs, const std::string& path, size_t bytes_max) {
+  static Guarded<std::map<std::string, Result<std::string>>> pipes;
+  using Known = std::optional<Result<std::string>>;
+  Known text = pipes.with([&](auto& all) { return all.contains(path) ? Known(all.at(path)) : Known(); });
+  if (!text) {
+    text = read_whole(fs, path, bytes_max);
+    if (*text || text->error().code == Errc::kTooLarge) pipes.with([&](auto& all) { all.emplace(path, *text); });
+  }
+  if (*text && (*text)->size() > bytes_max) return larger_than(bytes_max);
+  return std::move(*text);
 }
 
 }  // namespace
@@ -35,16 +68,16 @@ Result<std::string> read_stream(File& file) {
 FileSystem::FileSystem() : open_files_(std::make_unique<OpenFiles>()) {}
 FileSystem::~FileSystem() = default;
 
-Result<std::string> FileSystem::read_file(const std::string& path) {
-  KZ_TRY(auto file, open(path, OpenMode::kRead));
-  KZ_TRY(const int64_t size, file->size());
-  if (UntrustedFiles::in_effect() && size > UntrustedFiles::kBytesMax) return fail(Errc::kIo, "read", EFBIG);
-  if (size == 0) return read_stream(*file);
-  std::string text(static_cast<size_t>(size), '\0');
-  KZ_TRY(const size_t got, file->pread(std::as_writable_bytes(std::span(text)), 0));
-  text.resize(got);
+Result<std::string> FileSystem::read_file(const std::string& path, size_t bytes_max) {
+  std::error_code ignored;
+  const bool pipe = !UntrustedFiles::in_effect() && std::filesystem::is_other(path, ignored);
+  KZ_TRY(std::string text, pipe ? read_pipe_once(*this, path, bytes_max) : read_whole(*this, path, bytes_max));
+  if (has_utf16_mark(text)) return fail(Errc::kMalformed, "read_file");
+  text.erase(0, text.size() - without_byte_order_mark(text).size());
   return text;
 }
+
+Result<std::string> FileSystem::read_data_file(const std::string& path) { return read_whole(*this, path, SIZE_MAX); }
 
 Status FileSystem::write_and_rename(const std::string& path, std::string_view contents, bool sync, OpenMode mode) {
   const std::string tmp = path + ".tmp";

@@ -105,7 +105,12 @@ class FileSystem {
 
   // Helpers built on the operations above.
   bool exists(const std::string& path) { return stat(path).has_value(); }
-  Result<std::string> read_file(const std::string& path);  // also reads a pipe
+  static constexpr size_t kTextBytesMax = size_t{16} << 20;
+  // Reads a text file, without its byte order mark. A pipe is read once, and later calls return the same text. Fails
+  // with kTooLarge above `bytes_max`, a multiple of 1 MiB, and with kMalformed for UTF-16. error_text() words both.
+  Result<std::string> read_file(const std::string& path, size_t bytes_max = kTextBytesMax);
+  // Reads the exact bytes of stored data or of a binary file, whatever its size.
+  Result<std::string> read_data_file(const std::string& path);
   // Like create_directories(), but also syncs the parent of each new directory, unless it may not be read.
   Status create_directories_durably(const std::string& path);
   // Writes a temporary file, syncs it and renames it to `path`. Also syncs the directory if `sync_dir` is set.

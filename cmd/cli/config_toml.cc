@@ -14,6 +14,8 @@
 #include "cmd/environment/system_properties.h"
 #include "core/text/join.h"
 #include "core/text/text.h"
+#include "core/text/toml_limits.h"
+#include "storage/fs.h"
 
 namespace kz::cmd {
 namespace {
@@ -68,10 +70,10 @@ void flatten(const toml::table& table, const std::string& prefix,
 bool is_dev(const Command& command) { return std::string_view(command.name) == "dev"; }
 
 // The error is a complete message, with the file name and line.
-// Parses `text` instead of the file, if it is given.
-Fallible<toml::table> read_toml(const std::string& path, const std::string* text = nullptr) {
+Fallible<toml::table> parse_config_toml(const std::string& path, std::string_view text) {
+  KZ_RETURN_IF_ERROR(check_toml_keys(path, text));
   try {
-    return text != nullptr ? toml::parse(*text) : toml::parse_file(path);
+    return toml::parse(text);
   } catch (const toml::parse_error& error) {
     const std::string problem(error.description());
     // toml++ has no error codes. It reports an unquoted string as a malformed value of one of these types.
@@ -81,6 +83,11 @@ Fallible<toml::table> read_toml(const std::string& path, const std::string* text
     return failure(path + ":" + std::to_string(error.source().begin.line) + ": " + problem +
                    (unquoted ? "; strings must be quoted: \"localhost:9092\"" : ""));
   }
+}
+
+Fallible<toml::table> read_toml(const std::string& path) {
+  KZ_TRY(const auto text, with_context(storage::posix_fs().read_file(path, kTomlBytesMax), "cannot read " + path));
+  return parse_config_toml(path, text);
 }
 
 // Returns --context or $KZ_CONTEXT. Empty if there is neither.
@@ -183,7 +190,7 @@ std::string current_context() { return chosen_context(read_optional_toml(config_
 
 Fallible<std::string> with_current_context(const std::string& text, const std::string& name) {
   const std::string path = config_path();
-  KZ_TRY(const toml::table root, read_toml(path, &text));
+  KZ_TRY(const toml::table root, parse_config_toml(path, text));
   if (!root["contexts"][name].is_table()) return failure(no_such_context(path, root, name));
   size_t begin = 0, end = 0;
   std::string line = "context = " + toml_string(name);
@@ -194,14 +201,14 @@ Fallible<std::string> with_current_context(const std::string& text, const std::s
     line += "\n";
   }
   const std::string edited = text.substr(0, begin) + line + text.substr(end);
-  if (const auto check = read_toml(path, &edited); check && file_context(*check) == name) return edited;
+  if (const auto check = parse_config_toml(path, edited); check && file_context(*check) == name) return edited;
   return failure(path + ": cannot change the key `context`; edit the file");
 }
 
 Fallible<std::string> with_context_table(const std::string& text, const std::string& name,
                                          const std::map<std::string, std::string>& values) {
   const std::string path = config_path();
-  KZ_TRY(const toml::table root, read_toml(path, &text));
+  KZ_TRY(const toml::table root, parse_config_toml(path, text));
   const auto bare = [](unsigned char c) { return std::isalnum(c) != 0 || c == '-' || c == '_'; };
   if (name.empty() || name[0] == '-' || !std::ranges::all_of(name, bare)) {
     return failure("invalid name '" + name + "': use letters, digits, '-' and '_'");
@@ -211,7 +218,7 @@ Fallible<std::string> with_context_table(const std::string& text, const std::str
   }
   std::string edited = text + (text.empty() || text.ends_with('\n') ? "" : "\n") + "\n[contexts." + name + "]\n";
   for (const auto& [key, value] : values) edited += key + " = " + toml_string(value) + "\n";
-  KZ_TRY(const toml::table changed, read_toml(path, &edited));
+  KZ_TRY(const toml::table changed, parse_config_toml(path, edited));
   // A context that is current only because it is the only one must stay current.
   const std::string current = file_context(root).empty() ? file_context(changed) : file_context(root);
   return root.contains("context") || current.empty() ? edited : with_current_context(edited, current);

@@ -7,13 +7,15 @@
 #include <filesystem>
 
 #include "cmd/deploy/spec_edits.h"
+#include "core/text/toml_limits.h"
 #include "storage/fs.h"
 
 namespace kz::deploy {
 
 Fallible<std::string> read_spec_text(const std::string& path) {
-  auto text = storage::posix_fs().read_file(path);
+  auto text = storage::posix_fs().read_file(path, kTomlBytesMax);
   if (text) return std::move(*text);
+  if (text.error().code != Errc::kNotFound) return failure("cannot read " + path, text.error());
   return failure("cannot read " + path, text.error(),
                  "create it with `kz deploy init HOST...`, or name another file with --file");
 }

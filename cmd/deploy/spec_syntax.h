@@ -9,6 +9,7 @@
 #include "cmd/deploy/model/spec.h"
 #include "core/base/failure.h"
 #include "core/text/escape.h"
+#include "core/text/toml_limits.h"
 
 namespace kz::deploy {
 
@@ -23,6 +24,7 @@ inline KeyNames host_keys_of(Role role) {
 }
 
 inline Fallible<toml::table> parse_toml(std::string_view text, const std::string& file) {
+  KZ_RETURN_IF_ERROR(check_toml_keys(file, text));
   try {
     return toml::parse(text);
   } catch (const toml::parse_error& error) {

@@ -34,6 +34,7 @@ constexpr Option kDoctorOptions[] = {
     {.name = "offline", .help = "With a server's file: skip the checks that need the other servers to be running."}};
 constexpr uint16_t kUsualPorts[] = {2181, 9092};
 constexpr int64_t kLogBytesMax = 64 << 20;
+constexpr size_t kPipedLogBytesMax = 256 << 20;
 
 void add(Findings& to, Findings more) { std::move(more.begin(), more.end(), std::back_inserter(to)); }
 
@@ -236,10 +237,11 @@ FileKind kind_of_file(const std::string& path, const std::vector<Property>& prop
 // file.
 Result<std::string> read_tail(const std::string& path, bool& whole) {
   KZ_TRY(const auto info, storage::posix_fs().stat(path));
-  if (info.size == 0) return storage::posix_fs().read_file(path);  // may be a pipe
+  if (info.size == 0) return storage::posix_fs().read_file(path, kPipedLogBytesMax);  // may be a pipe
+  if (info.size <= kLogBytesMax) return storage::posix_fs().read_file(path, kLogBytesMax);
   KZ_TRY(const auto file, storage::posix_fs().open(path, storage::OpenMode::kRead));
   KZ_TRY(const int64_t size, file->size());
-  whole = size <= kLogBytesMax;
+  whole = false;
   std::string text(static_cast<size_t>(std::min(size, kLogBytesMax)), '\0');
   KZ_TRY(const size_t got, file->pread(std::as_writable_bytes(std::span(text)), size - std::ssize(text)));
   text.resize(got);
@@ -261,14 +263,18 @@ void check_repeated(const std::string& path, const std::vector<Property>& proper
 // Returns true if the file is a configuration, and false if it is a log or cannot be read.
 bool check_file(const std::string& path, const Invocation& invocation, bool offline, Findings& out) {
   bool whole = true;
-  const auto text = read_tail(path, whole);
+  const bool named_as_config = path.ends_with(".properties") || path.ends_with(".cfg");
+  const auto text = named_as_config ? storage::posix_fs().read_file(path) : read_tail(path, whole);
   if (!text) {
     out.push_back(Finding::problem("file_unreadable", path, {{"error", error_text(text.error())}}));
     return false;
   }
   const auto properties = parse_properties(*text);
-  if (!properties && (path.ends_with(".properties") || path.ends_with(".cfg"))) {
-    out.push_back(Finding::problem("escape_malformed", path + ":" + std::to_string(properties.error().detail)));
+  if (!properties && named_as_config) {
+    const std::string where = path + ":" + std::to_string(properties.error().detail);
+    out.push_back(properties.error().code == Errc::kMalformed
+                      ? Finding::problem("escape_malformed", where)
+                      : Finding::problem("file_unreadable", where, {{"error", properties.error().what}}));
     return true;
   }
   const FileKind kind = properties && whole ? kind_of_file(path, *properties) : FileKind::kLog;

@@ -75,8 +75,9 @@ class Log4jReader {
   // Returns the key's value with its variables replaced.
   std::string value(const std::string& key) const {
     constexpr int kReplacementsMax = 32;  // a variable may refer to itself
+    constexpr size_t kExpandedBytesMax = 64 << 10;
     std::string text = keys_.contains(key) ? keys_.at(key) : "";
-    for (int i = 0; i < kReplacementsMax; ++i) {
+    for (int i = 0; i < kReplacementsMax && text.size() <= kExpandedBytesMax; ++i) {
       const size_t open = text.find("${"), close = text.find('}', open);
       if (close == std::string::npos) break;
       const std::string name = text.substr(open + 2, close - open - 2);

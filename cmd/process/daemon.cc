@@ -147,7 +147,7 @@ Daemon::State Daemon::wait(int starting_ms, int waiting_ms) {
 }
 
 std::string Daemon::output() const {
-  const std::string text = storage::posix_fs().read_file(out_file_).value_or("");
+  const std::string text = storage::posix_fs().read_data_file(out_file_).value_or("");
   return text.substr(std::min(out_start_, text.size()));
 }
 

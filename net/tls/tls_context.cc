@@ -17,6 +17,7 @@
 #include "core/base/guarded.h"
 #include "core/base/log.h"
 #include "core/base/untrusted_files.h"
+#include "core/text/byte_order_mark.h"
 #include "core/text/join.h"
 #include "core/text/text.h"
 #include "core/tls/certificate_rules.h"
@@ -47,9 +48,11 @@ Fallible<std::string> read_file(const std::string& path) {
   std::string out;
   char buffer[16384];
   ssize_t n;
-  while ((n = ::read(file.get(), buffer, sizeof buffer)) > 0 && out.size() < kStoreMax) out.append(buffer, size_t(n));
+  while ((n = ::read(file.get(), buffer, sizeof buffer)) > 0 && out.size() <= kStoreMax) out.append(buffer, size_t(n));
   if (n < 0) return failure(std::strerror(errno));
-  return out;
+  if (out.size() > kStoreMax)
+    return failure(fmt::format("the file is larger than the limit of {} MiB", kStoreMax >> 20));
+  return std::string(without_byte_order_mark(out));  // of a PEM or password file; no binary store starts with one
 }
 
 Guarded<tls::JvmDefaults>& jvm_defaults() {

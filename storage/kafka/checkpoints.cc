@@ -5,7 +5,7 @@
 namespace kz::storage {
 
 Result<log_state::OffsetCheckpoint> read_checkpoint(FileSystem& fs, const std::string& dir, const char* name) {
-  auto text = fs.read_file(dir + "/" + name);
+  auto text = fs.read_data_file(dir + "/" + name);
   if (!text) {
     if (text.error().code == Errc::kNotFound) return log_state::OffsetCheckpoint{};
     return std::unexpected(text.error());

@@ -21,7 +21,7 @@ Status write_clean_shutdown(FileSystem& fs, const std::string& dir, const Comple
 
 CompleteLogs read_clean_shutdown(FileSystem& fs, const std::string& dir) {
   boost::system::error_code malformed;
-  const auto content = boost::json::parse(fs.read_file(dir + "/" + kCleanShutdownName).value_or(""), malformed);
+  const auto content = boost::json::parse(fs.read_data_file(dir + "/" + kCleanShutdownName).value_or(""), malformed);
   const boost::json::value* entries = content.find_pointer("/kzLogs", malformed);
   CompleteLogs out;
   if (entries == nullptr || !entries->is_object()) return out;

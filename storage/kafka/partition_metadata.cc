@@ -37,7 +37,7 @@ Result<kafka::Uuid> parse_partition_metadata(std::string_view text) {
 }
 
 Result<kafka::Uuid> read_partition_metadata(FileSystem& fs, const std::string& dir) {
-  auto text = fs.read_file(dir + "/" + kPartitionMetadataName);
+  auto text = fs.read_data_file(dir + "/" + kPartitionMetadataName);
   if (!text) {
     if (text.error().code == Errc::kNotFound) return kafka::Uuid{};
     return std::unexpected(text.error());

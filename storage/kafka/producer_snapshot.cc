@@ -85,7 +85,7 @@ Result<Offset> rebuild_producers(FileSystem& fs, const std::string& dir, const S
     }
     if (used >= 0) continue;
 
-    KZ_TRY(const std::string bytes, fs.read_file(path_of(dir, *it)));
+    KZ_TRY(const std::string bytes, fs.read_data_file(path_of(dir, *it)));
     if (auto ok = table.load_snapshot(bytes, *it); !ok) {
       snapshot_log().warn("Failed to load producer snapshot from '{}': {}", path_of(dir, *it), error_text(ok.error()));
       KZ_RETURN_IF_ERROR(remove_snapshot(fs, dir, *it));

@@ -277,7 +277,7 @@ class LogLoader {
 
   Status read_epochs() {
     if (!names_.contains(kEpochCheckpointName)) return {};
-    KZ_TRY(const std::string text, fs_.read_file(dir_ + "/" + kEpochCheckpointName));
+    KZ_TRY(const std::string text, fs_.read_data_file(dir_ + "/" + kEpochCheckpointName));
     if (auto epochs = log_state::EpochCache::parse(text)) {
       out_.epochs = std::move(*epochs);
       epochs_on_disk_ = out_.epochs;
@@ -336,7 +336,7 @@ class LogLoader {
   // Finds the listed segments that are missing or shorter, and those that have lost their transaction index.
   Status compare_with_manifest() {
     if (!names_.contains(kManifestName)) return {};
-    KZ_TRY(const std::string text, fs_.read_file(dir_ + "/" + kManifestName));
+    KZ_TRY(const std::string text, fs_.read_data_file(dir_ + "/" + kManifestName));
     out_.manifest = parse_manifest(text);
     for (const auto& [base, listed] : out_.manifest) {
       const auto found = out_.segments.find(base);

@@ -13,7 +13,7 @@ Status TxnIndex::open(Offset base) {
   MutexLock lock(mutex_);
   MutexLock no_readers(entries_mutex_);
   entries_.clear();
-  auto text = fs_.read_file(file_.path());
+  auto text = fs_.read_data_file(file_.path());
   if (!text) return text.error().code == Errc::kNotFound ? Status{} : std::unexpected(text.error());
   Reader r(as_bytes(*text));
   while (r.remaining() >= kEntrySize) {

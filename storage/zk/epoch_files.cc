@@ -8,7 +8,7 @@
 namespace kz::storage::zk {
 
 Result<std::optional<int64_t>> read_epoch(FileSystem& fs, const std::string& dir, const char* name) {
-  auto read = fs.read_file(dir + "/" + name);
+  auto read = fs.read_data_file(dir + "/" + name);
   if (!read && read.error().code == Errc::kNotFound) return std::nullopt;
   if (!read) return std::unexpected(read.error());
   // Like Apache, read only the first line; editors add a trailing newline.

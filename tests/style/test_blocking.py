@@ -28,6 +28,7 @@ EXCEPTIONS = {
     ("cmd/server/zookeeper/dynamic_config_files.cc", "filesystem::weakly_canonical("): "only in ZooKeeper",
     ("net/kerberos/gss_context.cc", "::access("): "a file in memory",
     ("storage/file_descriptor_reserve.cc", "::open("): "/dev/null",
+    ("storage/fs.cc", "filesystem::is_other("): "the read that follows is checked",
     ("storage/posix_fs.cc", "std::ifstream"): "/proc",
 }
 

@@ -23,6 +23,7 @@
 #include "cmd/deploy/planning/topology.h"
 #include "cmd/deploy/system/files.h"
 #include "core/base/result.h"
+#include "core/text/byte_order_mark.h"
 #include "core/text/escape.h"
 #include "core/text/number.h"
 #include "core/text/text.h"
@@ -92,7 +93,7 @@ bool is_unused_directory(const std::string& path) {
 
 // Like the server, reads only the first line.
 std::optional<int32_t> parse_myid(std::string_view text) {
-  text = trim(text);
+  text = trim(without_byte_order_mark(text));
   return parse_java_integer<int32_t>(trim(text.substr(0, text.find_first_of("\r\n"))));
 }
 

@@ -96,7 +96,7 @@ std::unexpected<ToolError> io_exception(const std::string& file, const Error& er
 std::expected<void, ToolError> dump_txn_index(storage::FileSystem& fs, const std::string& file,
                                               const DumpOptions& options, const TextSink& out) {
   KZ_RETURN_IF_ERROR(base_offset_of(file));
-  const auto text = fs.read_file(file);
+  const auto text = fs.read_data_file(file);
   if (!text && text.error().code == Errc::kNotFound) return {};
   if (!text) return io_exception(file, text.error());
   Reader r(as_bytes(*text));
@@ -124,7 +124,7 @@ std::expected<void, ToolError> dump_txn_index(storage::FileSystem& fs, const std
 
 std::expected<void, ToolError> dump_snapshot(storage::FileSystem& fs, const std::string& file,
                                              const DumpOptions& options, const TextSink& out, const TextSink& err) {
-  const auto text = fs.read_file(file);
+  const auto text = fs.read_data_file(file);
   if (!text) return io_exception(file, text.error());
   auto snapshot = log_state::SnapshotReader::open(*text);
   if (!snapshot) {

@@ -32,7 +32,7 @@ std::string sibling_file(const std::string& file, std::string_view suffix) {
 
 // Apache's tool creates a missing index and then fails on its size. This returns the same error but creates nothing.
 std::expected<std::string, ToolError> read_index(storage::FileSystem& fs, const std::string& file) {
-  auto text = fs.read_file(file);
+  auto text = fs.read_data_file(file);
   if (text) return std::move(*text);
   if (text.error().code != Errc::kNotFound) return io_exception(file, text.error());
   return dump_error("java.lang.IllegalArgumentException", "Invalid max index size: -1", "there is no file " + file);

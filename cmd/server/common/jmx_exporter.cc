@@ -66,7 +66,7 @@ jmx::ExporterVersion exporter_version(const std::string& jar, std::vector<std::s
       return *major_version == 0 ? k0 : k1;
     }
   }
-  const auto content = storage::posix_fs().read_file(jar);
+  const auto content = storage::posix_fs().read_data_file(jar);
   if (content) return content->contains("prometheus/metrics/") ? k1 : k0;  // a package of the newer client library
   warnings.push_back(
       fmt::format("Cannot tell the JMX exporter's version from {} ({}), so the metrics have the names of version 0.20. "

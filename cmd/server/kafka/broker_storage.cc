@@ -109,7 +109,7 @@ class BrokerStorage::Impl {
   // Returns an empty text if the id can be neither read nor stored, as on a full disk.
   std::string directory_id(const std::string& dir) {
     const std::string path = dir + "/" + storage::kDirectoryIdName;
-    const auto stored = fs_.read_file(path);
+    const auto stored = fs_.read_data_file(path);
     if (!stored && stored.error().code != Errc::kNotFound) return {};
     if (const auto id = kafka::Uuid::parse(trim(stored.value_or(""))); id && !is_new(dir)) return id->to_string();
     const std::string id = kafka::Uuid::random(directory_ids_).to_string();

@@ -36,7 +36,7 @@ void RetentionGuard::open() {
 
     Copy& copy = copies_[directory.path];
     const std::string path = directory.path + kRetentionHistoryFile;
-    const Result<std::string> text = fs_.read_file(path);
+    const Result<std::string> text = fs_.read_data_file(path);
     Result<RetentionHistory> found = text ? RetentionHistory::parse(*text) : std::unexpected(text.error());
     if (found) {
       copy.generation = found->generation();

@@ -31,6 +31,7 @@ class JaasTokenizer {
   Fallible<std::vector<JaasToken>> tokens() {
     std::vector<JaasToken> out;
     for (bool after_space = true; !rest_.empty();) {
+      if (out.size() > kTokensMax) return error(fmt::format("the limit is {} words and signs", kTokensMax));
       const char c = rest_.front();
       const bool space = static_cast<unsigned char>(c) <= ' ';
       if (space) {
@@ -61,6 +62,8 @@ class JaasTokenizer {
   }
 
  private:
+  static constexpr size_t kTokensMax = 1'000'000;  // a user takes three
+
   bool starts_word(char c) const {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || static_cast<unsigned char>(c) >= 0x80 || c == '$' ||
            c == '_' || (c == '*' && file_);

@@ -180,7 +180,7 @@ def test_client_properties(shell, chrooted, tmp_path):
     )
     tool = shell(f"kafka-topics.sh --bootstrap-server {chrooted[1]} --list --command-config client.properties", check=0)
     for text in tool.stderr, shell("kz doctor client.properties").stdout:
-        assert ":1: this line is ignored, because character 1 is a byte order mark" in text
+        assert ":1: " not in text
         assert ":2: this line is ignored, because character 17" in text and "character 21 is a curly quote" in text
 
 
@@ -231,7 +231,7 @@ def test_broker_starts_with_hints(shell, chrooted, tmp_path, monkeypatch):
         f"\ufeffbroker.id=1\nlog.dirs=~/data\nlisteners=PLAINTEXT://127.0.0.1:0\nssl.key.password＝{SECRET}\n"
         f"zookeeper.connect={zookeeper}/a,b:2181/a\nlog.retention.hour=1\n"
     )
-    advice = ["byte order mark", ":2: in the value of log.dirs, ~ is not", f"write {zookeeper},b:2181/a", "hours?"]
+    advice = [":2: in the value of log.dirs, ~ is not", f"write {zookeeper},b:2181/a", "hours?"]
     findings = shell("kz doctor server.properties").stdout
     start = shell(f"kafka-server-start.sh -daemon {tmp_path}/server.properties", check=0)
     for pid in kzlib.run("pgrep", "-f", f"{tmp_path}/server.properties").stdout.split():
