@@ -9,6 +9,7 @@
 #include <cstring>
 
 #include "cmd/container/system_host.h"
+#include "cmd/environment/config_file.h"
 #include "core/base/file_descriptor.h"
 #include "core/base/result.h"
 #include "core/config/environment.h"
@@ -77,10 +78,9 @@ Fallible<void> write_plan(const Plan& plan) {
 
 Fallible<Settings> read_settings_file(const std::string& path) {
   KZ_TRY(const auto text, with_context(SystemHost().read(path), fmt::format("Cannot read {}", path)));
-  const auto properties = parse_properties(text);
-  if (!properties) return failure(fmt::format("{}:{}: {}", path, properties.error().detail, properties.error().what));
+  KZ_TRY(const auto properties, decode_config_file(path, text));
   Settings out;
-  for (const Property& p : *properties) out[p.key] = {p.value, path};
+  for (const Property& p : properties) out[p.key] = {p.value, path};
   return out;
 }
 

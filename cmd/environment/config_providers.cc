@@ -9,6 +9,7 @@
 #include "core/text/java_regex.h"
 #include "core/text/properties.h"
 #include "core/text/text.h"
+#include "core/text/utf8.h"
 #include "storage/fs.h"
 
 namespace kz::cmd {
@@ -31,10 +32,12 @@ struct ConfigProvider {
   Fallible<std::string> from_file(const std::string& path, const std::string& key) const {
     if (!allows(path)) return failure("allowed.paths does not include " + path);
     KZ_TRY(const auto text, with_context(storage::posix_fs().read_file(path), "cannot read " + path));
-    const auto parsed = parse_properties(text);
+    const auto parsed = parse_properties(text);  // unlike Kafka's other properties files, this one is UTF-8
     if (!parsed) return failure(fmt::format("{}:{}: {}", path, parsed.error().detail, parsed.error().what));
     const auto values = to_map(*parsed);
     if (!values.contains(key)) return failure(path + " does not define " + key);
+    if (valid_utf8(values.at(key)) != values.at(key))
+      return failure(fmt::format("the value of {} in {} is not UTF-8", key, path), "save the file as UTF-8");
     return values.at(key);
   }
   Fallible<std::string> from_directory(const std::string& path, const std::string& key) const {
@@ -80,13 +83,25 @@ ConfigProviders take_providers(std::map<std::string, std::string>& properties) {
   return out;
 }
 
-Fallible<std::string> substitute_variables(std::string_view rest, const ConfigProviders& providers) {
+// What the providers have supplied for one configuration.
+struct ProvidedSize {
+  static constexpr size_t kValuesMax = 1000, kBytesMax = 16 << 20;
+  size_t values = 0, bytes = 0;
+};
+
+Fallible<std::string> substitute_variables(std::string_view rest, const ConfigProviders& providers,
+                                           ProvidedSize& provided) {
   std::string out;
   while (const auto variable = config::first_variable(rest)) {
     Fallible<std::string> value = std::string(variable->whole);
     if (const auto named = providers.find(variable->provider); named != providers.end()) {
       const ConfigProvider& provider = named->second;
       value = (provider.*provider.read)(std::string(variable->path), std::string(variable->key));
+      if (value && (++provided.values > ProvidedSize::kValuesMax ||
+                    (provided.bytes += value->size()) > ProvidedSize::kBytesMax)) {
+        value = failure(fmt::format("the providers exceed the limit of {} values or {} MiB", ProvidedSize::kValuesMax,
+                                    ProvidedSize::kBytesMax >> 20));
+      }
     }
     if (!value) return failure(std::string(variable->whole), value.error());
     out.append(variable->before).append(*value);
@@ -99,8 +114,9 @@ Fallible<std::string> substitute_variables(std::string_view rest, const ConfigPr
 
 Fallible<void> resolve_variables(std::map<std::string, std::string>& properties) {
   const auto providers = take_providers(properties);
+  ProvidedSize provided;
   for (auto& [key, value] : properties) {
-    KZ_TRY(value, with_context(substitute_variables(value, providers), key));
+    KZ_TRY(value, with_context(substitute_variables(value, providers, provided), key));
   }
   return {};
 }

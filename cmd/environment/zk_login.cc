@@ -2,9 +2,7 @@
 
 #include <fmt/format.h>
 
-#include <atomic>
-#include <cstring>
-
+#include "cmd/environment/config_file.h"
 #include "cmd/environment/system_properties.h"
 #include "core/text/text.h"
 #include "core/zk/config/mistakes.h"
@@ -40,15 +38,9 @@ Fallible<zk::JaasFile> load_jaas_file(const zk::SystemProperties& properties) {
   if (named == properties.end() || named->second.empty()) return zk::JaasFile{};
   const std::string& path = named->second;
   const auto text = storage::posix_fs().read_file(path);
-  if (!text) {
-    return failure(
-        path + ": " +
-        (text.error().detail != 0 ? std::strerror(static_cast<int>(text.error().detail)) : "cannot be read"));
-  }
+  if (!text) return failure(path + ": " + read_error_text(text.error()));
   KZ_TRY(auto file, with_context(zk::parse_jaas(*text, properties), path));
-  static std::atomic_flag hinted;  // the file is loaded for each kind of login
-  if (const std::string advice = zk::jaas_file_advice(*text); !advice.empty() && !hinted.test_and_set())
-    fmt::print(stderr, "hint: {}: {}\n", path, advice);
+  if (const std::string advice = zk::jaas_file_advice(*text); !advice.empty()) hint_once(path + ": " + advice);
   return file;
 }
 

@@ -2,9 +2,7 @@
 
 #include <fmt/format.h>
 
-#include <set>
-
-#include "core/base/guarded.h"
+#include "cmd/environment/config_file.h"
 #include "core/text/number.h"
 #include "core/text/properties.h"
 #include "core/text/text.h"
@@ -35,12 +33,6 @@ constexpr std::pair<const char*, const char*> kKafkaNames[] = {
     {"zookeeper.ssl.ocsp.enable", "zookeeper.ssl.ocsp"},
 };
 
-// A process may read its settings for each of several clients.
-void hint_once(const std::string& text) {
-  static Guarded<std::set<std::string>> printed;
-  if (printed.with([&](auto& all) { return all.insert(text).second; })) fmt::print(stderr, "hint: {}\n", text);
-}
-
 }  // namespace
 
 size_t zk_frame_max(const ZkProperties& properties, size_t default_bytes) {
@@ -68,9 +60,8 @@ void add_kafka_properties(const std::map<std::string, std::string>& kafka, ZkPro
 Fallible<void> add_kafka_tls_file(const std::string& file, ZkProperties& properties) {
   KZ_TRY(const auto text,
          with_context(storage::posix_fs().read_file(file), fmt::format("-zk-tls-config-file {}", file)));
-  const auto parsed = parse_properties(text);
-  if (!parsed) return failure(fmt::format("{}:{}: {}", file, parsed.error().detail, parsed.error().what));
-  add_kafka_properties(to_map(*parsed), properties);
+  KZ_TRY(const auto parsed, decode_config_file(file, text));
+  add_kafka_properties(to_map(parsed), properties);
   return {};
 }
 

@@ -3,9 +3,8 @@
 #include <fmt/ranges.h>
 #include <unistd.h>
 
-#include <filesystem>
-
 #include "cmd/cli/argument_advice.h"
+#include "cmd/environment/config_file.h"
 #include "cmd/environment/config_providers.h"
 #include "cmd/environment/system_properties.h"
 #include "cmd/environment/zk_login.h"
@@ -29,9 +28,6 @@ std::vector<std::string> process_environment() {
 
 // The variables that apply over the file. `kz container` has already merged them into a file that it generated.
 std::vector<std::string> environment_over(const std::string& file) {
-  // A pipe, as from the shell's <(...), can be read only once.
-  std::error_code ignored;
-  if (!std::filesystem::is_regular_file(file, ignored)) return process_environment();
   const auto text = storage::posix_fs().read_file(file);
   return text && text->starts_with(config::kVariablesAppliedLine) ? std::vector<std::string>() : process_environment();
 }
@@ -74,12 +70,9 @@ Fallible<config::ServerProperties> merge_sources(const std::string& file, const 
   if (!file.empty()) {
     const auto text = storage::posix_fs().read_file(file);
     if (!text) return failure(file + ": " + error_text(text.error()) + unreadable_file_advice(file));
-    const auto properties = parse_properties(*text);
-    if (!properties) {
-      return failure(file + ":" + std::to_string(properties.error().detail) + ": malformed \\uxxxx escape");
-    }
-    out.add(file, *properties);
-    warnings = overridden_lines(file, *properties);
+    KZ_TRY(const auto properties, decode_config_file(file, *text));
+    out.add(file, properties);
+    warnings = overridden_lines(file, properties);
   }
   const std::vector<std::string> environment = environment_over(file);
   if (rule == VariableRule::kMustAgree && !file.empty())

@@ -11,7 +11,6 @@
 
 #include "cmd/environment/system_properties.h"
 #include "core/text/escape.h"
-#include "core/text/properties.h"
 #include "core/text/text.h"
 #include "storage/fs.h"
 
@@ -183,14 +182,6 @@ Fallible<void> parse_log4j_prop(std::string_view text, const std::string& file, 
   }
   if (log.file.empty()) log.console = true;
   return valid;
-}
-
-std::string config_value(std::string_view text, const std::string& key) {
-  const auto properties = parse_properties(text);
-  if (!properties) return {};
-  const auto values = to_map(*properties);
-  const auto it = values.find(key);
-  return it == values.end() ? std::string() : std::string(trim(it->second));
 }
 
 }  // namespace kz::cmd

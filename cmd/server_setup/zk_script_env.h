@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "cmd/cli/command.h"
+#include "cmd/environment/config_file.h"
 #include "cmd/process/logging.h"
 #include "core/base/failure.h"
 
@@ -35,9 +36,5 @@ void export_client_flags(const ZkScriptEnv& env);
 
 // Parses "LEVEL[,APPENDER...]", the syntax of releases up to 3.7. ROLLINGFILE writes to `file`.
 Fallible<void> parse_log4j_prop(std::string_view text, const std::string& file, ServerLog& log);
-
-// Returns a zoo.cfg value as the server parses it, or "" if the key is absent. Apache's script greps for "key="
-// instead, so with `dataDir : /data` it would put the pid file in the root directory.
-std::string config_value(std::string_view text, const std::string& key);
 
 }  // namespace kz::cmd

@@ -1,14 +1,16 @@
 #include "cmd/server_setup/zoo_config_file.h"
 
-#include <cstring>
+#include <utility>
 
 #include "cmd/checks/machine.h"
 #include "cmd/cli/argument_advice.h"
+#include "cmd/environment/config_file.h"
 #include "cmd/server/zookeeper/zookeeper.h"
 #include "core/text/host_port.h"
 #include "core/text/join.h"
 #include "core/text/overridden_lines.h"
 #include "core/text/properties.h"
+#include "core/text/property_escape.h"
 #include "core/text/trailing_comment.h"
 #include "core/zk/config/mistakes.h"
 #include "core/zk/config/sasl_config.h"
@@ -28,8 +30,16 @@ std::unexpected<zk::ConfigError> myid_failure(std::string message) {
   return std::unexpected(zk::ConfigError{.message = std::move(message), .bad_myid = true});
 }
 
-std::string errno_text(const Error& error) {
-  return error.detail != 0 ? std::strerror(static_cast<int>(error.detail)) : errc_text(error.code);
+// Returns zoo.cfg as the UTF-8 text that parse_zoo_config() takes. Each setting keeps its line number.
+ConfigResult<std::string> decoded_zoo_text(const std::string& file, std::string_view bytes) {
+  const auto properties = decode_config_file(file, bytes);
+  if (!properties) return config_failure(properties.error().text());
+  std::string text;
+  for (int line = 1; const Property& p : *properties) {
+    text.append(static_cast<size_t>(p.line - std::exchange(line, p.line)), '\n');
+    text += escape_property_syntax(p.key, true) + "=" + escape_property_syntax(p.value, false);
+  }
+  return text;
 }
 
 // Puts the probable mistakes in the file before `problem`, which may follow from them.
@@ -51,7 +61,7 @@ ConfigResult<zk::ZooConfig> parse_static_file(const zk::ConfigSource& source) {
 
 ConfigResult<zk::ZooConfig> parse_with_dynamic_file(zk::ConfigSource source, const std::string& path) {
   auto text = storage::posix_fs().read_file(path);
-  if (!text) return config_failure(source.file + ": dynamicConfigFile=" + path + ": " + errno_text(text.error()));
+  if (!text) return config_failure(source.file + ": dynamicConfigFile=" + path + ": " + read_error_text(text.error()));
   source.dynamic_file = path;
   source.dynamic_text = std::move(*text);
   auto config = zk::parse_zoo_config(source);
@@ -67,7 +77,7 @@ ConfigResult<void> read_server_jaas(const std::string& file, const zk::SystemPro
   }
   const auto jaas = storage::posix_fs().read_file(config.jaas_file);
   if (!jaas)
-    return config_failure("java.security.auth.login.config=" + config.jaas_file + ": " + errno_text(jaas.error()));
+    return config_failure("java.security.auth.login.config=" + config.jaas_file + ": " + read_error_text(jaas.error()));
   if (const auto applied = zk::apply_jaas(config, *jaas, properties); !applied)
     return config_failure(applied.error().text());
   return {};
@@ -158,16 +168,18 @@ std::expected<zk::ZooConfig, zk::ConfigError> load_zoo_config(const std::string&
                                                               const zk::SystemProperties& properties) {
   auto text = storage::posix_fs().read_file(file);
   if (!text) {
-    return config_failure("Error processing " + file + ": " + errno_text(text.error()) + unreadable_file_advice(file));
+    return config_failure("Error processing " + file + ": " + read_error_text(text.error()) +
+                          unreadable_file_advice(file));
   }
   zk::ConfigSource source;
   source.file = file;
-  source.text = std::move(*text);
+  KZ_TRY(source.text, decoded_zoo_text(file, *text));
   source.jvm_flags = zk::to_jvm_flags(properties);
   KZ_TRY(zk::ZooConfig config, parse_static_file(source));
   if (!config.dynamic_config_file.empty()) {
     KZ_TRY(config, parse_with_dynamic_file(source, config.dynamic_config_file));
   }
+  config.source_text = std::move(*text);
   KZ_RETURN_IF_ERROR(read_server_jaas(file, properties, config));
   KZ_RETURN_IF_ERROR(config.wants_quorum() ? check_ensemble_member(file, config)
                                            : find_standalone_port(source, config));

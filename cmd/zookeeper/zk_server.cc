@@ -18,6 +18,7 @@
 #include <cstring>
 
 #include "cmd/cli/help.h"
+#include "cmd/environment/config_file.h"
 #include "cmd/environment/zk_tls.h"
 #include "cmd/process/daemon.h"
 #include "cmd/server_setup/zk_script_env.h"
@@ -154,7 +155,7 @@ std::optional<int> prepare(Script& script) {
     script.config_text = std::move(*text);
     script.config_readable = true;
   } else {
-    err("grep: {}: {}\n", env.config_file, std::strerror(static_cast<int>(text.error().detail)));
+    err("grep: {}: {}\n", env.config_file, read_error_text(text.error()));
     hint_at_config_file(env);
   }
   script.data_dir = config_value(script.config_text, "dataDir");

@@ -7,6 +7,7 @@
 
 #include "core/text/edit_distance.h"
 #include "core/text/join.h"
+#include "core/text/latin1.h"
 #include "core/text/text.h"
 #include "core/text/trailing_comment.h"
 #include "core/text/unicode.h"
@@ -158,8 +159,9 @@ std::string jaas_advice(std::string_view text) {
 }
 
 std::string property_advice(std::string_view key, std::string_view value) {
+  const std::string shown = as_in_editor(value);
+  value = shown;
   if (!is_ascii(key)) {
-    if (key.starts_with("\u00ff\u00fe")) return "the file is encoded as UTF-16; save it as UTF-8";
     // With a full-width = or a no-break space, the key includes the value, which may be a secret.
     const std::string meant = without_lookalikes(key);
     return is_ascii(meant.substr(0, meant.find_first_of("=:#")))

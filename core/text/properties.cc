@@ -6,20 +6,13 @@
 
 #include "core/text/number.h"
 #include "core/text/unicode.h"
-#include "core/text/utf8.h"
 
 namespace kz {
 namespace {
 
-bool blank(char c) { return c == ' ' || c == '\t' || c == '\f'; }
+constexpr size_t kSettingsMax = 10000, kSettingBytesMax = 1 << 20;
 
-// Java reads ISO-8859-1, but editors write UTF-8. Text that is not valid UTF-8 is treated as ISO-8859-1.
-std::string latin1_to_utf8(std::string text) {
-  if (std::string unused; !repair_utf8(text, unused)) return text;
-  std::string out;
-  for (const char c : text) append_utf8(out, static_cast<unsigned char>(c));
-  return out;
-}
+bool blank(char c) { return c == ' ' || c == '\t' || c == '\f'; }
 
 // Joins continued lines; white space that starts a continuation is dropped. Returns false at the end of the text.
 bool next_logical_line(std::string_view text, size_t& pos, int& line, std::string& out, int& first_line) {
@@ -102,7 +95,9 @@ Result<std::vector<Property>> parse_properties(std::string_view text) {
   int line = 1;
   int first = 1;
   while (next_logical_line(text, pos, line, logical, first)) {
-    logical = latin1_to_utf8(std::move(logical));
+    if (all.size() == kSettingsMax) return fail(Errc::kTooLarge, "the file has more than 10000 settings", first);
+    if (logical.size() > kSettingBytesMax)
+      return fail(Errc::kTooLarge, "the line is longer than the limit of 1 MiB", first);
     size_t key_end = 0;
     while (key_end < logical.size() && !blank(logical[key_end]) && logical[key_end] != '=' && logical[key_end] != ':') {
       key_end += logical[key_end] == '\\' && key_end + 1 < logical.size() ? 2 : 1;

@@ -1,6 +1,6 @@
 // Parses java.util.Properties files: server.properties, zoo.cfg, meta.properties and --command-config files.
 // Grammar: Properties.load (Java SE documentation): comments # and !, separators = : or white space, \ continuation,
-// \uXXXX and \n \t \r \f escapes. Bytes above 0x7f are taken as UTF-8 (Java reads ISO-8859-1 unless given a Reader).
+// \uXXXX and \n \t \r \f escapes. The text is UTF-8; core/config/properties_encoding.h decodes a file.
 #pragma once
 #include <map>
 #include <string>
@@ -17,7 +17,7 @@ struct Property {
   int line = 0;  // 1-based, where the logical line starts
 };
 
-// All assignments in file order (duplicates kept; the last wins). Error detail: line number of a bad \u escape.
+// All assignments in file order (duplicates kept; the last wins). An error's detail is the line number.
 Result<std::vector<Property>> parse_properties(std::string_view text);
 
 // Keeps only the last assignment of each key. Overridden assignments have no effect, even if their values are invalid.

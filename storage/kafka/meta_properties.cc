@@ -7,6 +7,7 @@
 #include "core/base/error_text.h"
 #include "core/text/number.h"
 #include "core/text/properties.h"
+#include "core/text/property_escape.h"
 #include "storage/file_error.h"
 
 namespace kz::storage {
@@ -53,7 +54,7 @@ Fallible<std::optional<MetaProperties>> parse_meta_properties(std::string_view t
 
 std::string meta_properties_text(const MetaProperties& meta, std::string_view date) {
   std::string out = fmt::format("#\n#{}\n", date);
-  if (!meta.cluster_id.empty()) out += fmt::format("cluster.id={}\n", meta.cluster_id);
+  if (!meta.cluster_id.empty()) out += fmt::format("cluster.id={}\n", escape_property(meta.cluster_id, false));
   if (meta.broker_id) out += fmt::format("{}={}\n", id_key(meta), *meta.broker_id);
   return out + fmt::format("version={}\n", version_of(meta));
 }

@@ -7,6 +7,7 @@
 #include "core/broker/security/listener_security.h"
 #include "core/client/zk/zk_client.h"
 #include "core/config/kraft_config.h"
+#include "core/config/properties_encoding.h"
 #include "core/sasl/scram_user.h"
 #include "tests/fuzz/memory_fs.h"
 
@@ -14,10 +15,12 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace kz;
-  const auto parsed = parse_properties({reinterpret_cast<const char*>(data), size});
+  const auto parsed = config::decode_properties(
+      "server.properties", {reinterpret_cast<const char*>(data), size},
+      [](const std::string& path) { return path.size() % 3 == 0 ? std::nullopt : std::optional(path); });
   if (!parsed) return 0;
   config::ServerProperties properties;
-  properties.add("server.properties", *parsed);
+  properties.add("server.properties", parsed->properties);
   if (const auto user = properties.values.find("add-scram"); user != properties.values.end()) {
     (void)sasl::parse_scram_user(user->second, "salt");
   }

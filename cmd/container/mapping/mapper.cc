@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <cctype>
 
-#include "core/text/properties.h"
+#include "core/config/properties_encoding.h"
 #include "core/text/text.h"
 #include "core/zk/config/jvm_flags.h"
 
@@ -125,9 +125,15 @@ std::string Mapper::load_first(Names paths, Settings& into) {
       continue;
     }
     loaded = path;
-    const auto properties = parse_properties(read(path, "configuration file").value_or(""));
-    if (!properties) reject("{}:{}: {}", path, properties.error().detail, properties.error().what);
-    for (const Property& p : properties.value_or(std::vector<Property>())) {
+    const auto decoded = config::decode_properties(
+        path, read(path, "configuration file").value_or(""),
+        [this](const std::string& named) { return host.exists(named) ? std::optional(named) : std::nullopt; });
+    if (!decoded) {
+      reject("{}", decoded.error());
+      continue;
+    }
+    for (const std::string& warning : decoded->warnings) warn("{}", warning);
+    for (const Property& p : decoded->properties) {
       into[p.key] = {p.value, fmt::format("{}:{}", path, p.line)};
     }
   }

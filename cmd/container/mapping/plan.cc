@@ -28,7 +28,7 @@ std::string describe_settings(const Settings& settings) {
     const bool provider_parameter = key.starts_with("config.providers.") && key.contains(".param.");
     const bool secret = provider_parameter || config::password_key(key) || is_secret_key(key) ||
                         (key == kJvmFlags && is_secret_key(setting.value));
-    const std::string value = secret ? zk::kHiddenValue : escape_property(setting.value, false);
+    const std::string value = secret ? zk::kHiddenValue : escape_property_syntax(setting.value, false);
     out += fmt::format("{:<{}}  # {}\n", key + "=" + value, kSourceColumn, setting.source);
   }
   return out;

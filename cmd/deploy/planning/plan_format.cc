@@ -18,7 +18,7 @@ namespace {
 
 std::string shown_value(const std::optional<std::string>& value) {
   if (!value) return "(not set)";
-  return value->empty() ? "\"\"" : escape_controls(escape_property(*value, false));
+  return value->empty() ? "\"\"" : escape_controls(escape_property_syntax(*value, false));
 }
 
 }  // namespace

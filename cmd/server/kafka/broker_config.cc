@@ -9,6 +9,7 @@
 #include "core/client/zk/zk_client.h"
 #include "core/text/copy_mistakes.h"
 #include "core/text/join.h"
+#include "core/text/latin1.h"
 #include "core/text/text.h"
 #include "core/text/trailing_comment.h"
 #include "core/zk/protocol/path.h"
@@ -75,7 +76,8 @@ class ConfigValidator {
 
  private:
   ConfigProblem problem_at(const std::string& name, std::string_view message) const {
-    ConfigProblem out{"", 0, name, config::password_key(name) ? "***" : given_.values.at(name), std::string(message)};
+    ConfigProblem out{"", 0, name, config::password_key(name) ? "***" : as_in_editor(given_.values.at(name)),
+                      std::string(message)};
     if (const auto at = given_.origin.find(name); at != given_.origin.end()) std::tie(out.file, out.line) = at->second;
     return out;
   }

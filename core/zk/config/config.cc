@@ -10,6 +10,7 @@
 #include "core/base/failure.h"
 #include "core/text/copy_mistakes.h"
 #include "core/text/join.h"
+#include "core/text/latin1.h"
 #include "core/text/number.h"
 #include "core/text/properties.h"
 #include "core/text/text.h"
@@ -235,7 +236,7 @@ void store_checking_comment(ZooConfig& config, Assignment a, std::vector<std::st
   if (comment && row && row->ignored.empty()) {
     const bool free_text = row->syntax.kind == ValueKind::kText && !quorum_key(a.key);
     if (!free_text && needs_valid_value(*row)) {
-      problems.push_back(fmt::format("{}{}={}: {}", a.where, a.key, a.value, kTrailingCommentMessage));
+      problems.push_back(fmt::format("{}{}={}: {}", a.where, a.key, as_in_editor(a.value), kTrailingCommentMessage));
       a.value = std::string(comment->value);
     } else if (comment->after_space) {  // omit the value, which may be a password
       config.notices.push_back(fmt::format("{}{}: {}", a.where, a.key, kTrailingCommentMessage));

@@ -8,6 +8,7 @@
 #include "core/text/join.h"
 #include "core/text/number.h"
 #include "core/text/properties.h"
+#include "core/text/property_escape.h"
 
 namespace kz::zk {
 namespace {
@@ -75,10 +76,7 @@ std::string static_config_text(std::string_view text, const std::string& dynamic
     // An empty line keeps the appended line from becoming the continuation. After '\r', a '\n' would not make one.
     if (open) out += out.back();
   }
-  // Escape backslashes for the properties format.
-  std::string path;
-  for (const char c : dynamic_file) path += c == '\\' ? std::string("\\\\") : std::string(1, c);
-  return out + "dynamicConfigFile=" + path + "\n";
+  return out + "dynamicConfigFile=" + escape_property(dynamic_file, false) + "\n";
 }
 
 }  // namespace kz::zk

@@ -8,6 +8,7 @@
 #include "core/text/number.h"
 #include "core/text/properties.h"
 #include "core/text/text.h"
+#include "core/text/utf8.h"
 #include "core/zk/config/config.h"
 #include "core/zk/config/dynamic_config.h"
 #include "core/zk/config/mistakes.h"
@@ -166,7 +167,7 @@ Fallible<void> check_restartable(const QuorumConfig& config, const QuorumConfig&
 
   const auto loaded = parse_zoo_config(source);
   if (!loaded) return failure(loaded.error().message);
-  if (loaded->quorum.text() != text) return failure("a host contains characters that the file cannot hold");
+  if (loaded->quorum.text() != valid_utf8(text)) return failure("a host contains characters that the file cannot hold");
 
   for (const auto& [id, server] : config.servers) {
     // A line that is already wrong stops only its own server, and must not block other changes.

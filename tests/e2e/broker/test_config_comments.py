@@ -37,6 +37,7 @@ def test_server_properties(kz, tmp_path, daemon):
         check=1,
     ).stderr
     assert bad_lines(output, "server.properties") == [1, 2, 3, 4, 5, 6]
+    assert lines[0] in output
     assert len(output.splitlines()) == 8 and "7: num.partitions=many" in output and "8: log.segment.bytes=1" in output
     assert bad_lines(
         kzlib.run(kz, "doctor", "server.properties", cwd=tmp_path, check=1).stdout, "server.properties"

@@ -1,5 +1,5 @@
 """Mistakes that come from copying a tutorial. Each gets its cause and a remedy on standard error, under kz's names and
-Apache's. What Apache accepts still works, valid non-ASCII text causes no hint, and no hint contains a secret."""
+Apache's. What Apache accepts still works, valid non-ASCII text is no mistake, and no hint contains a secret."""
 
 import os
 import shlex
@@ -86,8 +86,11 @@ def test_apache_names_keep_their_output_and_get_the_hint(shell, chrooted):
 def test_valid_text_causes_no_hint(shell, chrooted, tmp_path):
     zookeeper, broker = chrooted
     (tmp_path / "配置（新）").write_text(f"# “注释” – ：\nssl.key.password=“{SECRET}–：\nclient.id=客户端：一\n")
+    listed = shell(
+        f"kafka-topics.sh --bootstrap-server {broker} --list --command-config {tmp_path}/配置（新）", check=0
+    )
+    assert listed.stderr.count("hint: ") == listed.stderr.count("is read as ISO-8859-1") == 2
     for line in (
-        f"kafka-topics.sh --bootstrap-server {broker} --list --command-config {tmp_path}/配置（新）",
         f"kafka-configs.sh --zookeeper {zookeeper}/kafka --alter --user a --add-config SCRAM-SHA-256=[password=a–b]",
         f"kafka-console-producer.sh --bootstrap-server {broker} --topic t --property key.separator=，",
         f"zkCli.sh -server {zookeeper} create /数据（一） –“数据”：",

@@ -382,6 +382,15 @@ def test_a_broker_without_an_id_and_without_its_volume_says_that_it_is_new(box, 
     assert "Generated broker.id=1002, because the log directories are new. If this broker replaces one" in second.log()
 
 
+def test_variables_are_utf8_and_a_mounted_file_is_iso_8859_1(kz, box, zookeeper):
+    port, broker = kzlib.free_port(), box()
+    broker.write("/mnt/shared/config/server.properties", "\ufeffbroker.rack=é\nlog.dirs=/var/lib/kafka/data/é\n")
+    broker.start(f"{CONFLUENT}/run", {"KAFKA_ZOOKEEPER_CONNECT": zookeeper + "/données", **advertised(port)})
+    assert '"rack":"Ã©"' in kzlib.run(kz, "zk-cli", "-server", zookeeper, "get", "/données/brokers/ids/1001").stdout
+    assert broker.stop() == 143 and broker.log().count("broker.rack is read as ISO-8859-1") == 1
+    assert (broker.root / "var/lib/kafka/data/é/meta.properties").exists()
+
+
 class ScramBroker:
     """A broker with a SCRAM listener for clients, and one without logins for the brokers and the administrator."""
 
