@@ -1,9 +1,14 @@
 #include "cmd/kafka/common/user_json.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <boost/json.hpp>
 #include <limits>
+#include <new>
 
+#include "cmd/environment/config_file.h"
+#include "cmd/process/wait_policy.h"
 #include "core/base/error_text.h"
 #include "core/text/copy_mistakes.h"
 #include "storage/fs.h"
@@ -12,6 +17,8 @@ namespace kz::cmd {
 namespace {
 
 namespace json = boost::json;
+
+constexpr size_t kPlanBytesMax = size_t{64} << 20;  // a reassignment of 500,000 partitions
 
 // Finds the byte offset of a value by walking the source text and the parsed tree in parallel.
 class JsonFinder {
@@ -70,7 +77,7 @@ std::vector<T> json_values(const std::vector<UserJson::Value>& items, Get get) {
 }  // namespace
 
 std::expected<std::string, ToolError> read_user_file(const std::string& path) {
-  auto text = storage::posix_fs().read_file(path);
+  auto text = storage::posix_fs().read_file(path, kPlanBytesMax);
   if (text) return std::move(*text);
   return std::unexpected(caused_by({"java.io.IOException", "Unable to read file " + path},
                                    unreadable_file(path, text.error(), "java.nio.file.FileSystemException")));
@@ -82,14 +89,27 @@ std::expected<UserJson, ToolError> UserJson::parse(std::string name, std::string
   UserJson document(std::move(name), std::move(text));
   json::parser parser;
   boost::system::error_code parse_error;
-  // Like Jackson, ignore any text after the first value.
-  const size_t end = parser.write_some(document.text_, parse_error);
+  size_t end = 0;
+  try {
+    end = parser.write_some(document.text_, parse_error);
+  } catch (const std::bad_alloc&) {  // the tree can be many times larger than the text
+    return std::unexpected(
+        message_only_error(document.name_ + " does not fit into memory", "split it, or raise ulimit -v"));
+  }
   if (parse_error) {
     not_json.hint = document.position(std::min(end, document.text_.size())) + ": " +
                     (parse_error == json::error::incomplete ? "unexpected end of file" : parse_error.message());
+    if (parse_error == json::error::too_deep)
+      not_json.hint += fmt::format("; the limit is {} levels", json::parse_options().max_depth);
     const std::string_view rest = std::string_view(document.text_).substr(std::min(end, document.text_.size()), 3);
     if (!is_ascii(rest) && !lookalike_advice(rest).empty()) not_json.hint += "; from there, " + lookalike_advice(rest);
     return std::unexpected(std::move(not_json));
+  }
+  if (const size_t more = document.text_.find_first_not_of(" \t\r\n", end); more != std::string::npos) {
+    const std::string problem = document.position(more) + ": there is text after the first JSON value";
+    if (!wait_policy().apache_messages)
+      return std::unexpected(message_only_error(problem, "remove it, or merge it into that value"));
+    hint_once(problem + ", which is ignored");  // as in Jackson
   }
   document.root_ = std::make_shared<const json::value>(parser.release());
   return document;

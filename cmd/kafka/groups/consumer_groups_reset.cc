@@ -175,7 +175,9 @@ std::expected<PlannedReset, ToolError> plan_reset(Tool& tool) {
   Done arguments;
   if (o.has("from-file")) {
     KZ_TRY(const auto text, read_user_file(o.get("from-file")));
-    KZ_TRY(options.target.listed, read_reset_plan(text, o.all("group").size() == 1 ? o.get("group") : ""));
+    const std::string only_group = o.all("group").size() == 1 ? o.get("group") : "";
+    KZ_TRY(options.target.listed, read_reset_plan(text, only_group));
+    if (only_group.empty()) hint_at_unselected_groups(options.target.listed, options.groups);
     KZ_RETURN_IF_ERROR(keep_selected_offsets(o, options.target.listed));
     KZ_RETURN_IF_ERROR(reject_negative_offsets(options.target.listed));
     options.target.kind = ResetKind::kListed;

@@ -17,6 +17,8 @@ using ResetPlan = admin::OffsetsByGroup;
 std::string csv_of(const ResetPlan& plan, bool with_group);
 // Parses a plan. If `group` is not empty, the GROUP column may be omitted and defaults to it. An error names the line.
 std::expected<ResetPlan, ToolError> read_reset_plan(const std::string& text, const std::string& group);
+// Names the plan's other groups on standard error. read_reset_plan() does so if it is given a group.
+void hint_at_unselected_groups(const ResetPlan& plan, const admin::GroupSet& selected);
 
 // Returns the time that --to-datetime or --by-duration specifies, in milliseconds since the epoch.
 std::expected<int64_t, ToolError> reset_time(const Parsed& options);
