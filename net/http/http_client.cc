@@ -2,11 +2,15 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <future>
 
 #include "core/base/check.h"
 #include "core/base/error_text.h"
+#include "core/bytes/base64.h"
+#include "core/text/escape.h"
 #include "core/text/text.h"
+#include "core/text/url_encoding.h"
 
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wconversion"
@@ -26,6 +30,30 @@ namespace {
 
 std::optional<HostPort> proxy_of(const HttpClient::Request& request) {
   return request.proxies.select(request.url.tls, request.url.host);
+}
+
+bool is_temporary_status(unsigned status) {
+  return status == 408 || status == 429 || status == 500 || (status >= 502 && status <= 504);
+}
+
+// Makes a server's text fit for a message. Servers quote the credentials that they reject.
+std::string printable_reason(std::string_view rest, std::string_view authorization) {
+  constexpr size_t kReasonBytesMax = 500;
+  const std::string credentials(authorization.substr(authorization.find(' ') + 1));
+  const std::string basic = authorization.starts_with("Basic ") ? from_base64(credentials).value_or("") : "";
+  const std::string password = basic.substr(basic.find(':') + 1);
+  std::string hidden;
+  const std::string secrets[] = {credentials, password, url_decode(password)};
+  while (!rest.empty() && hidden.size() < kReasonBytesMax) {
+    const auto secret = std::ranges::find_if(secrets, [&](const auto& s) { return !s.empty() && rest.starts_with(s); });
+    if (secret != std::end(secrets)) {
+      hidden += "[hidden]";
+    } else {
+      hidden += trim(rest.substr(0, 1)).empty() ? ' ' : rest.front();
+    }
+    rest.remove_prefix(secret != std::end(secrets) ? secret->size() : 1);
+  }
+  return escape_controls(hidden) + (rest.empty() ? "" : "...");
 }
 
 }  // namespace
@@ -65,10 +93,10 @@ std::string serialize_http_request(const HttpClient::Request& request) {
   return bytes;
 }
 
-// Source: sun.net.www.protocol.http.HttpURLConnection.followRedirect (OpenJDK 17), which does not know status 308.
+// Source: sun.net.www.protocol.http.HttpURLConnection.followRedirect (OpenJDK 17); RFC 9110 for status 308.
 std::optional<HttpClient::Request> redirected_request(HttpClient::Request request, unsigned status,
                                                       std::string_view location) {
-  const bool repeats_request = status == 307;
+  const bool repeats_request = status == 307 || status == 308;
   if (request.redirects_max == 0 || location.empty() || (!repeats_request && (status < 300 || status > 303))) {
     return std::nullopt;
   }
@@ -85,12 +113,8 @@ std::optional<HttpClient::Request> redirected_request(HttpClient::Request reques
 }
 
 HttpClient::HttpClient(Reactor& reactor, Request request, Done done)
-    : reactor_(reactor), request_(std::move(request)), done_(std::move(done)) {
-  timer_ = reactor_.after(request_.timeout, [this] {
-    timer_ = 0;
-    end(failure("the request timed out"));
-  });
-  connect();
+    : reactor_(reactor), original_(std::move(request)), started_(reactor.now().mono), done_(std::move(done)) {
+  begin_attempt();
 }
 
 HttpClient::~HttpClient() {
@@ -98,7 +122,19 @@ HttpClient::~HttpClient() {
   if (stream_) stream_->close();
 }
 
+void HttpClient::begin_attempt() {
+  request_ = original_;
+  ended_ = false;
+  timer_ = reactor_.after(request_.timeout, [this] {
+    timer_ = 0;
+    end(response_ && response_->status() > 200 ? response_->finish() : failure("the request timed out"));
+  });
+  connect();
+}
+
 void HttpClient::connect() {
+  response_.reset();
+  temporary_ = true;
   const std::optional<HostPort> proxy = proxy_of(request_);
   const HostPort to = proxy.value_or(HostPort{request_.url.host, request_.url.port});
   awaits_tunnel_ = proxy && request_.url.tls;
@@ -109,7 +145,11 @@ void HttpClient::connect() {
 }
 
 void HttpClient::connected(Result<std::shared_ptr<Stream>> stream) {
-  if (!stream) return end(failure(stream_error_text(stream.error())));
+  if (ended_) return;
+  if (!stream) {
+    temporary_ = stream.error().code != kTlsRejected;
+    return end(failure(stream_error_text(stream.error())));
+  }
   if (!awaits_tunnel_) return exchange(std::move(*stream), serialize_http_request(request_));
   exchange(std::move(*stream), fmt::format("CONNECT {0} HTTP/1.1\r\nHost: {0}\r\nUser-Agent: kz\r\n\r\n",
                                            HostPort{request_.url.host, request_.url.port}.text()));
@@ -141,6 +181,7 @@ void HttpClient::on_bytes(Bytes bytes) {
 
 void HttpClient::secure_tunnel() {
   awaits_tunnel_ = false;
+  response_.reset();
   // The server's address is unknown, so its certificate must name the host of the URL.
   tunnel_handshake_.emplace(reactor_).start(stream_->release(), request_.tls, {Address(), request_.url.host},
                                             [this](Result<SecuredSocket> socket) {
@@ -151,15 +192,45 @@ void HttpClient::secure_tunnel() {
 
 void HttpClient::end(Fallible<std::string> outcome) {
   if (std::exchange(ended_, true)) return;
-  if (const auto proxy = proxy_of(request_); proxy && !outcome) {
-    outcome.error().append(fmt::format(" (through the proxy {})", proxy->text()));
-  }
+  const unsigned status = response_ ? response_->status() : 0;
+  temporary_ = temporary_ && !outcome && (is_temporary_status(status) || !is_response_error(outcome.error()));
+  retry_after_ = temporary_ && status != 0 ? response_->retry_after(reactor_.now().wall_ms) : Duration{};
+  if (!outcome) explain(outcome.error());
   reactor_.cancel(std::exchange(timer_, 0));
-  // Post the callback, because it may destroy this object and we are inside a callback of its stream.
-  reactor_.post(lifetime_.guard([this, outcome = std::move(outcome)]() mutable {
+  // Post the rest, because it may destroy this object and we are inside a callback of its stream.
+  reactor_.post(
+      lifetime_.guard([this, result = std::move(outcome)]() mutable { retry_or_complete(std::move(result)); }));
+}
+
+void HttpClient::explain(Failure& error) const {
+  if (response_ && response_->status() > 200) {
+    error.cause = printable_reason(response_->error_reason(), original_.authorization);
+    // Only the server is named, because the rest of the URL may hold a session.
+    const bool redirects = response_->status() < 400 && !response_->location().empty();
+    const auto target = redirects ? request_.url.resolve(response_->location()) : std::nullopt;
+    if (target)
+      error.append(fmt::format(", a redirect to {}://{}", target->tls ? "https" : "http", target->authority()));
+  }
+  if (retry_after_ > Duration{}) error.append(fmt::format(" (Retry-After: {} s)", retry_after_ / ms(1000)));
+  if (const auto proxy = proxy_of(request_)) error.append(fmt::format(" (through the proxy {})", proxy->text()));
+  if (awaits_tunnel_) error.code = Errc::kOther;  // the status is the proxy's
+}
+
+void HttpClient::retry_or_complete(Fallible<std::string> outcome) {
+  const Retries& retries = original_.retries;
+  const Duration delay = std::max(retries.backoff.delay(retries_), retry_after_);
+  const Duration window = retry_after_ > Duration{} ? std::max(retries.window, retries.asked_window) : retries.window;
+  if (!temporary_ || retries_ >= retries.count_max || reactor_.now().mono + delay > started_ + window) {
     Done done = std::move(done_);
-    done(std::move(outcome));
-  }));
+    return done(std::move(outcome));
+  }
+
+  ++retries_;
+  dial_.reset();
+  tunnel_handshake_.reset();
+  if (stream_) std::exchange(stream_, nullptr)->close();
+  if (retries.on_retry) retries.on_retry(outcome.error(), delay);
+  timer_ = reactor_.after(delay, [this] { begin_attempt(); });
 }
 
 Fallible<std::string> http_request_blocking(HttpClient::Request request) {

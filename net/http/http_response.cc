@@ -2,6 +2,13 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <ctime>
+
+#include "core/text/join.h"
+#include "core/text/json_fields.h"
+#include "core/text/number.h"
+
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wconversion"
 #pragma GCC diagnostic ignored "-Wsign-conversion"
@@ -18,7 +25,11 @@ Errc code_of_status(unsigned status) {
   if (status == 401) return Errc::kUnauthenticated;
   if (status == 403) return Errc::kPermission;
   if (status == 404) return Errc::kNotFound;
-  return status >= 502 && status <= 504 ? Errc::kUnavailable : Errc::kRejected;
+  return status == 408 || status == 429 || (status >= 502 && status <= 504) ? Errc::kUnavailable : Errc::kRejected;
+}
+
+std::unexpected<Failure> status_failure(unsigned status) {
+  return failure(fmt::format("it responds with HTTP status {}", status), "", code_of_status(status));
 }
 
 }  // namespace
@@ -51,6 +62,7 @@ std::optional<Fallible<std::string>> HttpResponseParser::feed(std::string_view b
     unparsed.erase(0, parser->put(boost::asio::buffer(unparsed), problem));
     // Beast does not limit the line that starts a chunk.
     if (problem == error::need_more && unparsed.size() <= State::kHeaderMax) break;
+    if (problem && status() > 200) return status_failure(status());
     if (problem == error::body_limit)
       return failure(fmt::format("its response is larger than {} MB", body_max >> 20), "", Errc::kTooLarge);
     if (problem) return failure("its response is not valid HTTP: " + problem.message(), "", Errc::kMalformed);
@@ -59,8 +71,7 @@ std::optional<Fallible<std::string>> HttpResponseParser::feed(std::string_view b
     if (response.result_int() / 100 == 1) {  // informational; the final response follows
       state_->restart();
     } else if (response.result_int() != 200) {
-      const unsigned status = response.result_int();
-      return failure(fmt::format("it responds with HTTP status {}", status), "", code_of_status(status));
+      if (parser->is_done() || response.result_int() < 400) return status_failure(response.result_int());
     } else if (parser->is_done()) {
       return std::move(response.body());
     }
@@ -77,7 +88,31 @@ std::string HttpResponseParser::location() const {
   return {value.data(), value.size()};
 }
 
+// Source: RFC 9110, section 10.2.3.
+Duration HttpResponseParser::retry_after(int64_t now_wall_ms) const {
+  constexpr int64_t kSecondsMax = 3600;
+  const auto value = state_->parser->get()[boost::beast::http::field::retry_after];
+  const std::string text(value.data(), value.size());
+  int64_t seconds = parse_integer<int64_t>(text).value_or(0);
+  if (std::tm date{}; ::strptime(text.c_str(), "%a, %d %b %Y %H:%M:%S GMT", &date) != nullptr) {
+    seconds = ::timegm(&date) - now_wall_ms / 1000;
+  }
+  return ms(std::clamp<int64_t>(seconds, 0, kSecondsMax) * 1000);
+}
+
+// The members are those of OAuth (RFC 6749, section 5.2), of the Schema Registry, and of RFC 9457.
+std::string HttpResponseParser::error_reason() const {
+  const auto body = parse_json_object(state_->parser->get().body(), "response");
+  if (!body || status() == 200) return {};
+  std::string reason;
+  for (const char* member : {"error", "error_description", "message", "detail"}) {
+    if (const auto text = json_text(*body, member); text && !text->empty()) append_separated(reason, ": ", *text);
+  }
+  return reason;
+}
+
 Fallible<std::string> HttpResponseParser::finish() {
+  if (status() > 200) return status_failure(status());
   auto& parser = state_->parser;
   if (parser->is_header_done() && parser->need_eof() && !parser->chunked() && !parser->content_length()) {
     return std::move(parser->get().body());

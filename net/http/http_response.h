@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "core/base/failure.h"
+#include "core/base/time.h"
 
 namespace kz::net {
 
@@ -22,6 +23,10 @@ class HttpResponseParser {
   Fallible<std::string> finish();
   unsigned status() const;       // 0 until the header is complete
   std::string location() const;  // the Location header; empty if there is none
+  // The delay that the header Retry-After asks for, as seconds or as a date; zero if there is none. At most an hour.
+  Duration retry_after(int64_t now_wall_ms) const;
+  // The reason in the JSON body of an error response, as the server wrote it; empty if there is none.
+  std::string error_reason() const;
 
  private:
   struct State;
@@ -29,8 +34,8 @@ class HttpResponseParser {
 };
 
 // Whether a failure of HttpClient is about a response, which means that the server was reached. Only such a failure has
-// a code: kUnauthenticated (401), kPermission (403), kNotFound (404), kUnavailable (502 to 504), kRejected (another
-// status), kTooLarge or kMalformed.
+// a code: kUnauthenticated (401), kPermission (403), kNotFound (404), kUnavailable (408, 429, 502 to 504), kRejected
+// (another status), kTooLarge or kMalformed.
 bool is_response_error(const Failure& error);
 
 }  // namespace kz::net

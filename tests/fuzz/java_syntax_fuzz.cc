@@ -43,6 +43,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
       if (net::HttpResponseParser parser;
           !parser.feed(text.substr(0, size / 2)) && !parser.feed(text.substr(size / 2))) {
         (void)parser.finish();
+      } else {
+        (void)parser.retry_after(0);
+        (void)parser.error_reason();
       }
       break;
     case 'p': {

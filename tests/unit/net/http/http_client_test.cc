@@ -45,7 +45,7 @@ TEST_CASE("a proxy gets the whole URL, except through a tunnel") {
   CHECK(serialize_http_request(request).starts_with("GET /keys HTTP/1.1\r\n"));
 }
 
-TEST_CASE("a redirect keeps the scheme, and only status 307 on the same server keeps the credentials of a POST") {
+TEST_CASE("a redirect keeps the scheme, and only 307 or 308 on the same server keeps the credentials of a POST") {
   HttpClient::Request post{HttpUrl::parse("https://idp.test/a/token?x=/y").value(), "secret", "form", {}};
   const auto next = [&post](unsigned status, const char* location) -> std::string {
     const auto r = redirected_request(post, status, location);
@@ -62,8 +62,10 @@ TEST_CASE("a redirect keeps the scheme, and only status 307 on the same server k
   CHECK(next(307, "HTTPS://IDP.test/b") == "IDP.test:443/b form secret");
   CHECK(next(307, "https://idp.test:444/b") == "idp.test:444/b form ");
   CHECK(next(307, "//other.test/b") == "other.test:443/b form ");
+  CHECK(next(308, "/b") == "idp.test:443/b form secret");
+  CHECK(next(308, "//other.test/b") == "other.test:443/b form ");
   for (const unsigned status : {300u, 301u, 302u, 303u}) CHECK(next(status, "/b") == "idp.test:443/b  ");
-  for (const unsigned status : {200u, 304u, 305u, 308u, 401u}) CHECK(next(status, "/b") == "none");
+  for (const unsigned status : {200u, 304u, 305u, 401u}) CHECK(next(status, "/b") == "none");
   for (const char* location : {"", "http://idp.test/b", "file:/etc/passwd"}) CHECK(next(307, location) == "none");
 }
 

@@ -31,17 +31,31 @@ TEST_CASE("an HTTP response is complete by its length, its last chunk or the end
 
 TEST_CASE("the code of a failure tells the HTTP statuses apart") {
   const auto error_of = [](int status) {
-    const auto outcome = HttpResponseParser().feed(fmt::format("HTTP/1.1 {} x\r\n\r\n", status));
+    const auto outcome = HttpResponseParser().feed(fmt::format("HTTP/1.1 {} x\r\nContent-Length: 0\r\n\r\n", status));
     REQUIRE((outcome && !*outcome));
     return outcome->error();
   };
   CHECK(error_of(401).code == Errc::kUnauthenticated);
   CHECK(error_of(403).code == Errc::kPermission);
   CHECK(error_of(404).code == Errc::kNotFound);
+  CHECK(error_of(429).code == Errc::kUnavailable);
   CHECK(error_of(500).code == Errc::kRejected);
   CHECK(error_of(503).code == Errc::kUnavailable);
   CHECK(is_response_error(error_of(500)));
   CHECK_FALSE(is_response_error(HttpResponseParser().finish().error()));
+}
+
+TEST_CASE("Retry-After is a number of seconds or a date") {
+  const auto delay_ms = [](const char* value) {
+    HttpResponseParser parser;
+    (void)parser.feed(fmt::format("HTTP/1.1 429 x\r\nRetry-After: {}\r\n\r\n", value));
+    return parser.retry_after(1'700'000'000'000) / ms(1);
+  };
+  CHECK(delay_ms("7") == 7000);
+  CHECK(delay_ms("Tue, 14 Nov 2023 22:13:25 GMT") == 5000);
+  CHECK(delay_ms("Tue, 14 Nov 2023 22:00:00 GMT") == 0);
+  CHECK(delay_ms("9223372036854775807") == 3'600'000);
+  CHECK(delay_ms("soon") == 0);
 }
 
 }  // namespace kz::net
