@@ -58,16 +58,33 @@ std::shared_ptr<EVP_PKEY> rsa_key(const json::object& jwk) {
   return make_key("RSA", parts);
 }
 
+// Against RFC 7518, some providers write a coordinate as a number: without its leading zeros, or with a sign byte.
+std::optional<std::string> ec_coordinate(const json::object& jwk, std::string_view name, size_t bytes) {
+  auto number = from_base64url(member_text(jwk, name));
+  if (number) number->erase(0, number->find_first_not_of('\0'));
+  if (!number || number->size() > bytes) return std::nullopt;
+  return std::string(bytes - number->size(), '\0') + *number;
+}
+
 std::shared_ptr<EVP_PKEY> ec_key(const json::object& jwk) {
   const std::string curve = member_text(jwk, "crv");
-  const char* group = curve == "P-256" ? "prime256v1" : curve == "P-384" ? "secp384r1" : "secp521r1";
-  const auto x = from_base64url(member_text(jwk, "x")), y = from_base64url(member_text(jwk, "y"));
-  if (!curve.starts_with("P-") || !x || !y) return nullptr;
+  const size_t bytes = curve == "P-256" ? 32 : curve == "P-384" ? 48 : curve == "P-521" ? 66 : 0;
+  const auto x = ec_coordinate(jwk, "x", bytes), y = ec_coordinate(jwk, "y", bytes);
+  if (bytes == 0 || !x || !y) return nullptr;
   const std::string point = "\x04" + *x + *y;
   OSSL_PARAM_BLD* const parts = OSSL_PARAM_BLD_new();
-  OSSL_PARAM_BLD_push_utf8_string(parts, OSSL_PKEY_PARAM_GROUP_NAME, group, 0);
+  OSSL_PARAM_BLD_push_utf8_string(parts, OSSL_PKEY_PARAM_GROUP_NAME, curve.c_str(), 0);
   OSSL_PARAM_BLD_push_octet_string(parts, OSSL_PKEY_PARAM_PUB_KEY, point.data(), point.size());
   return make_key("EC", parts);
+}
+
+std::shared_ptr<EVP_PKEY> edwards_key(const json::object& jwk) {
+  const std::string curve = member_text(jwk, "crv");
+  const auto x = from_base64url(member_text(jwk, "x"));
+  if ((curve != "Ed25519" && curve != "Ed448") || !x) return nullptr;
+  OSSL_PARAM_BLD* const parts = OSSL_PARAM_BLD_new();
+  OSSL_PARAM_BLD_push_octet_string(parts, OSSL_PKEY_PARAM_PUB_KEY, x->data(), x->size());
+  return make_key(curve.c_str(), parts);
 }
 
 // Converts a JWS ECDSA signature (r and s concatenated) to the ASN.1 form that OpenSSL expects.
@@ -92,8 +109,13 @@ bool signed_by(EVP_PKEY* key, std::string_view algorithm, std::string_view text,
                        : bits == "512" ? EVP_sha512()
                                        : nullptr;
   const bool elliptic = algorithm.starts_with("ES"), pss = algorithm.starts_with("PS");
-  if (hash == nullptr || (!elliptic && !pss && !algorithm.starts_with("RS"))) return false;
-  if (EVP_PKEY_get_base_id(key) != (elliptic ? EVP_PKEY_EC : EVP_PKEY_RSA)) return false;
+  const int type = EVP_PKEY_get_base_id(key);
+  if (algorithm == "EdDSA") {  // takes no separate hash
+    if (type != EVP_PKEY_ED25519 && type != EVP_PKEY_ED448) return false;
+  } else {
+    if (hash == nullptr || (!elliptic && !pss && !algorithm.starts_with("RS"))) return false;
+    if (type != (elliptic ? EVP_PKEY_EC : EVP_PKEY_RSA)) return false;
+  }
   // RFC 7518, 3.4: each ES algorithm has its curve.
   if (elliptic && EVP_PKEY_get_bits(key) != (bits == "512" ? 521 : EVP_MD_get_size(hash) * 8)) return false;
   const std::string bytes = elliptic ? to_asn1(signature) : std::string(signature);
@@ -160,11 +182,11 @@ Fallible<KeySet> KeySet::parse(std::string_view text) {
     if (!use.empty() && use != "sig") continue;
     const auto operations = list_claim(jwk, "key_ops").value_or(std::vector<std::string>());
     if (jwk.contains("key_ops") && std::ranges::find(operations, "verify") == operations.end()) continue;
-    auto key = kind == "RSA" ? rsa_key(jwk) : kind == "EC" ? ec_key(jwk) : nullptr;
+    auto key = kind == "RSA" ? rsa_key(jwk) : kind == "EC" ? ec_key(jwk) : kind == "OKP" ? edwards_key(jwk) : nullptr;
     if (key) out.keys_.push_back({member_text(jwk, "kid"), member_text(jwk, "alg"), std::move(key)});
   }
-  if (out.keys_.empty()) return failure("no RSA key of 2048 bits or more and no EC key for signatures found");
-  return out;
+  if (!out.keys_.empty()) return out;
+  return failure("no RSA key of 2048 bits or more and no EC or EdDSA key for signatures found", "", Errc::kNotFound);
 }
 
 Fallible<TokenClaims> read_token(std::string_view token, const TokenRules& rules) {

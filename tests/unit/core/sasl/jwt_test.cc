@@ -59,6 +59,25 @@ struct Issuer {
 const std::string kClaims =
     R"({"sub":"alice","iss":"https://idp","aud":["kafka","x"],"iat":1699999000,"exp":1700000100})";
 
+TEST_CASE("an EC coordinate may lack its leading zero, or have a sign byte") {
+  for (bool found = false; !found;) {
+    const Issuer issuer;
+    const std::string keys = issuer.keys("k1");
+    constexpr size_t kCoordinateCharacters = 43;
+    const size_t at = keys.find(R"("x":")") + 5;
+    const std::string x = from_base64url(keys.substr(at, kCoordinateCharacters)).value();
+    found = x[0] == 0;
+    if (!found) continue;
+    const auto with_x = [&](const std::string& bytes) {
+      return KeySet::parse(std::string(keys).replace(at, kCoordinateCharacters, url64(bytes)));
+    };
+    for (const std::string& bytes : {x.substr(1), '\0' + x}) {
+      CHECK(check_token(issuer.token(kClaims), with_x(bytes).value(), {"", {"kafka"}}, kNow)->subject == "alice");
+    }
+    CHECK_FALSE(with_x('\1' + x));
+  }
+}
+
 TEST_CASE("a token is accepted if a known key signed it and its claims are valid") {
   const Issuer issuer, untrusted;
   const auto keys = KeySet::parse(issuer.keys("k1"));
