@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "cmd/environment/oauth_http.h"
+#include "cmd/environment/http_service.h"
 #include "core/base/backoff.h"
 
 namespace kz::server {
@@ -21,26 +21,24 @@ IssuerKeys::IssuerKeys(net::Reactor& reactor, broker::Credentials& credentials, 
 void IssuerKeys::read() {
   const auto url = net::HttpUrl::parse(issuer_.keys_url);
   if (!url) return log_.error("Invalid JWKS URL {}", issuer_.keys_url);
-  request_ = std::make_unique<net::HttpClient>(reactor_, oauth_request(*url, tls_),
+  request_ = std::make_unique<net::HttpClient>(reactor_, service_request(*url, tls_),
                                                [this](const auto& body) { on_response(body); });
 }
 
 void IssuerKeys::on_response(const Fallible<std::string>& body) {
-  std::string problem = body ? "" : body.error().text();
-  if (body) {
-    auto keys = sasl::KeySet::parse(*body);
-    if (keys) {
-      credentials_.set_issuer_keys(issuer_.keys_url, std::make_shared<const sasl::KeySet>(std::move(*keys)));
-      failures_ = 0;
-    } else {
-      problem = keys.error().text();
-    }
+  auto keys = body ? sasl::KeySet::parse(*body) : std::unexpected(body.error());
+  // A provider withdraws its last key by publishing a valid set without it.
+  const bool withdrawn = body && !keys && keys.error().code == Errc::kNotFound;
+  if (keys || withdrawn) {
+    credentials_.set_issuer_keys(issuer_.keys_url, std::make_shared<const sasl::KeySet>(keys.value_or(sasl::KeySet())));
+    if (withdrawn && !withdrawn_) log_.warn("JWKS {}: {}. Rejecting all tokens", issuer_.keys_url, keys.error());
+    withdrawn_ = withdrawn;
+  } else if (failures_ == 0) {
+    log_.warn("JWKS {} cannot be read: {}. Retrying; the cached keys remain in use", issuer_.keys_url, keys.error());
   }
-  if (!problem.empty() && failures_++ == 0) {
-    log_.warn("JWKS {} cannot be read: {}. Retrying; the cached keys remain in use", issuer_.keys_url, problem);
-  }
+  failures_ = keys ? 0 : failures_ + 1;
   const ExponentialBackoff backoff{.initial = ms(issuer_.retry_ms), .max = ms(issuer_.retry_max_ms)};
-  wait(failures_ == 0 ? ms(issuer_.refresh_ms) : backoff.delay(failures_ - 1));
+  wait(failures_ == 0 ? ms(issuer_.refresh_ms) : std::max(backoff.delay(failures_ - 1), request_->retry_after()));
 }
 
 // Unauthenticated clients can present tokens with unknown keys. Limit the refreshes that they trigger to one per

@@ -35,6 +35,7 @@ class IssuerKeys {
   const broker::TokenIssuer issuer_;
   const net::TlsConfig tls_;
   int failures_ = 0;
+  bool withdrawn_ = false;  // the last key set had no usable key
   TimerId timer_ = 0;
   std::unique_ptr<net::HttpClient> request_;
   log::Logger log_{"org.apache.kafka.common.security.oauthbearer.internals.secured.RefreshingHttpsJwks"};

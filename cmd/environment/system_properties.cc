@@ -9,8 +9,8 @@
 #include <filesystem>
 
 #include "cmd/environment/allowed_urls.h"
+#include "cmd/environment/http_service.h"
 #include "cmd/environment/issuer_keys.h"
-#include "cmd/environment/oauth_http.h"
 #include "core/text/properties.h"
 #include "core/text/text.h"
 
@@ -141,7 +141,7 @@ Fallible<SystemProperties> load_system_properties(Launcher launcher, const Varia
   KZ_RETURN_IF_ERROR(resolve_jaas_file(properties));
   KZ_RETURN_IF_ERROR(reject_jvm_restrictions(properties));
   restrict_oauth_urls(properties);
-  server::set_oauth_proxies(properties);
+  server::set_service_proxies(properties);
   net::configure_kerberos(properties);
   const auto ipv4_only = properties.find("java.net.preferIPv4Stack");
   net::prefer_ipv4_stack = ipv4_only != properties.end() && equals_ignore_case(ipv4_only->second, "true");

@@ -4,6 +4,7 @@
 #include <cstdio>
 
 #include <future>
+#include <set>
 #include "cmd/cli/command.h"
 #include "cmd/cli/command_target.h"
 #include "cmd/environment/config_providers.h"
@@ -13,7 +14,9 @@
 #include "cmd/kafka_client/client_keys.h"
 #include "cmd/kafka_client/properties_file.h"
 #include "cmd/process/random_bytes.h"
+#include "cmd/process/user_logger.h"
 #include "cmd/process/wait_policy.h"
+#include "core/base/guarded.h"
 #include "core/base/log.h"
 #include "core/client/stall.h"
 #include "core/sasl/builtin_classes.h"
@@ -30,6 +33,16 @@ namespace kz::cmd {
 namespace {
 
 constexpr std::string_view kRetryTimeoutKeys[] = {"default.api.timeout.ms", "delivery.timeout.ms", "max.block.ms"};
+
+// Some commands set these whatever the client's properties say, which changes what is written or read.
+constexpr std::string_view kCommandKeys[] = {"acks", "compression.type", "isolation.level", "enable.auto.commit",
+                                             "allow.auto.create.topics"};
+
+// A command checks the same properties for each of its clients.
+bool is_first_warning(const std::string& key) {
+  static Guarded<std::set<std::string>> warned;
+  return warned.with([&](auto& keys) { return keys.insert(key).second; });
+}
 
 const char* config_class(ClientKind kind) {
   switch (kind) {
@@ -57,10 +70,30 @@ std::map<std::string, std::string>& client_defaults() {
 
 // The keys that schema_registry.h reads.
 bool is_schema_registry_property(std::string_view key) {
-  if (key == "schema.registry.url" || key.starts_with("schema.registry.ssl.")) return true;
-  if (key.starts_with("schema.registry.")) key.remove_prefix(std::string_view("schema.registry.").size());
-  return key == "basic.auth.user.info" || key == "basic.auth.credentials.source" || key == "bearer.auth.token" ||
-         key == "bearer.auth.credentials.source";
+  constexpr std::string_view kRegistryPrefix = "schema.registry.";
+  constexpr std::string_view kWithOptionalPrefix[] = {"basic.auth.user.info", "basic.auth.credentials.source",
+                                                      "bearer.auth.token",    "bearer.auth.credentials.source",
+                                                      "proxy.host",           "proxy.port"};
+  if (key.starts_with(kRegistryPrefix)) {
+    key.remove_prefix(kRegistryPrefix.size());
+    const ClientKey* tls_key = key.starts_with("ssl.") ? find_client_key(key) : nullptr;
+    if (key == "url" || (tls_key != nullptr && tls_key->key.implemented)) return true;
+  }
+  return std::ranges::count(kWithOptionalPrefix, key) > 0;
+}
+
+Fallible<server::TokenSource> configured_token_source(const ClientConfig& config, const zk::JaasEntry& login) {
+  const double factor = parse_java_double(config.text("sasl.login.refresh.window.factor")).value_or(0);
+  if (!(factor >= 0.5 && factor <= 1)) {
+    return failure(fmt::format("sasl.login.refresh.window.factor={}: expected a number from 0.5 to 1", factor));
+  }
+  return server::token_source(
+      {.url = config.text("sasl.oauthbearer.token.endpoint.url"),
+       .options = login.options,
+       .renewal = {.refresh_window_factor = factor,
+                   .retry_ms = std::max(1, config.number32("sasl.login.retry.backoff.ms")),
+                   .retry_max_ms = std::max(1, config.number32("sasl.login.retry.backoff.max.ms"))},
+       .encodes_header = config.boolean("sasl.oauthbearer.header.urlencode")});
 }
 
 bool resolves(const HostPort& server) {
@@ -75,7 +108,7 @@ bool resolves(const HostPort& server) {
 
 bool is_client_property(const std::string& key) {
   return find_client_key(key) != nullptr || key.starts_with("ssl.") || key.starts_with("sasl.") ||
-         is_schema_registry_property(key);
+         key.starts_with("schema.registry.ssl.") || is_schema_registry_property(key);
 }
 
 void set_client_defaults(const std::map<std::string, std::string>& configured) {
@@ -88,29 +121,73 @@ void set_client_defaults(const std::map<std::string, std::string>& configured) {
 ClientConfig::ClientConfig(ClientKind kind) : kind_(kind) {
   for (const auto& [key, value] : client_defaults()) {
     const ClientKey* known = find_client_key(key);
-    if (known == nullptr || known->of(kind)) values_.emplace(key, value);
+    if (known == nullptr || known->of(kind)) set(key, value);
   }
+}
+
+void ClientConfig::set(const std::string& key, std::string value) {
+  const bool has_effect_on_variables = key.starts_with("config.providers") || value.contains("${") || !resolved_;
+  if (std::ranges::count(kCommandKeys, key) > 0 && has(key) && !defaulted_.contains(key))
+    replaced_.emplace(key, text(key));
+  values_[key] = given_[key] = std::move(value);
+  if (has_effect_on_variables) resolve();
+}
+
+void ClientConfig::resolve() {
+  auto properties = given_;
+  resolved_ = resolve_variables(properties);
+  if (resolved_) values_ = std::move(properties);
 }
 
 std::expected<void, ToolError> ClientConfig::load(const std::string& path) {
   KZ_TRY(auto properties, read_properties_file(path));
-  if (auto ok = resolve_variables(properties); !ok)
-    return std::unexpected(config_exception(path + ": " + ok.error().text(), ""));
   for (const auto& [key, value] : properties) {
-    if (is_ascii(key)) values_[key] = value;  // check() would log the others, which may include a secret
+    if (is_ascii(key)) given_[key] = value;  // check() would log the others, which may include a secret
   }
+  resolve();
+  if (!resolved_) return std::unexpected(config_exception(path + ": " + resolved_.error().text(), ""));
   return {};
 }
 
-std::expected<void, ToolError> ClientConfig::check() const {
-  const log::Logger logger(config_class(kind_));
-  std::string unknown;
+// Of a key that kz does not know or that belongs to the security settings, the value may be a password.
+void ClientConfig::warn_of_unused_keys() const {
+  const log::Logger apache_logger(config_class(kind_));
+  const log::Logger logger = wait_policy().apache_messages ? apache_logger : user_logger();
+  const std::string protocol = text("security.protocol");
+  std::string unknown, of_other_clients, switched_off;
   for (const auto& [key, value] : values_) {
     const ClientKey* k = find_client_key(key);
-    if (k == nullptr || !k->of(kind_)) {
-      if (!is_schema_registry_property(key)) append_separated(unknown, ", ", key);
-      continue;
+    const bool is_off = key.starts_with("sasl.") ? !protocol.starts_with("SASL")
+                                                 : key.starts_with("ssl.") && !protocol.ends_with("SSL");
+    if (k != nullptr && !k->of(kind_) && kind_ == ClientKind::kAdmin && !wait_policy().apache_messages) {
+      append_separated(of_other_clients, ", ", key);
+    } else if (k == nullptr || !k->of(kind_)) {
+      if (!is_schema_registry_property(key) && is_first_warning(key)) append_separated(unknown, ", ", key);
+    } else if (!k->key.implemented && !sasl::is_builtin_class(key, value)) {
+      if (is_first_warning(key)) logger.warn("{}={} has no effect in kz", key, value);
+    } else if (is_off && !value.empty() && is_first_warning(key)) {
+      append_separated(switched_off, ", ", key);
     }
+  }
+
+  const auto warn_unused = [](const log::Logger& to, const std::string& keys) {
+    if (!keys.empty()) to.warn("These configurations '[{}]' were supplied but are not used yet.", keys);
+  };
+  warn_unused(logger, unknown);
+  warn_unused(apache_logger, of_other_clients);  // kz produce and kz consume hide it, and check these keys later
+  if (!switched_off.empty()) logger.warn("security.protocol={} does not use {}", protocol, switched_off);
+  for (const auto& [key, value] : replaced_) {
+    const auto is_all = [](const std::string& acks) { return acks == "all" || acks == "-1"; };
+    if (value == text(key) || (is_all(value) && is_all(text(key)))) continue;
+    logger.warn("{}={} has no effect, because the command or its options set it to {}", key, value, text(key));
+  }
+}
+
+std::expected<void, ToolError> ClientConfig::check() const {
+  if (!resolved_) return std::unexpected(config_exception(resolved_.error().text(), ""));
+  for (const auto& [key, value] : values_) {
+    const ClientKey* k = find_client_key(key);
+    if (k == nullptr || !k->of(kind_)) continue;
     if (auto parsed = config::parse_config(k->key, canonical_client_value(*k, value)); !parsed) {
       // The message for a range violation already names the allowed values; the one for a type error does not.
       config::ConfigKey unconstrained = k->key;
@@ -119,10 +196,8 @@ std::expected<void, ToolError> ClientConfig::check() const {
       return std::unexpected(
           config_exception(parsed.error().text(), out_of_range ? "" : "allowed: " + config::config_allowed(k->key)));
     }
-    if (!k->key.implemented && !sasl::is_builtin_class(key, value))
-      logger.warn("{}={} has no effect in kz", key, value);
   }
-  if (!unknown.empty()) logger.warn("These configurations '[{}]' were supplied but are not used yet.", unknown);
+  warn_of_unused_keys();
   for (const char* java : sasl::kPluginClassKeys) {
     if (text("security.protocol") == "PLAINTEXT" || !find_client_key(java) || text(java).empty()) continue;
     if (sasl::is_builtin_class(java, text(java))) continue;
@@ -157,6 +232,25 @@ Fallible<net::TlsConfig> ClientConfig::tls() const {
   return net::TlsConfig{std::move(context)};
 }
 
+// Translates the login of a file for kcat or another client that uses librdkafka.
+Failure ClientConfig::missing_login() const {
+  if (!has("sasl.username")) {
+    return {
+        "Could not find a 'KafkaClient' entry in the JAAS configuration: set sasl.jaas.config, or "
+        "-Djava.security.auth.login.config=FILE in KAFKA_OPTS"};
+  }
+  const std::string mechanism = has("sasl.mechanism") ? text("sasl.mechanism") : text("sasl.mechanisms");
+  std::string remedy =
+      fmt::format("write sasl.mechanism={} and sasl.jaas.config={} required username=\"NAME\" password=\"PASSWORD\";",
+                  mechanism.empty() ? "MECHANISM" : mechanism,
+                  mechanism == "PLAIN" ? zk::kPlainLoginModule : zk::kScramLoginModule);
+  if (has("ssl.ca.location")) {
+    remedy +=
+        " for ssl.ca.location, write ssl.truststore.type=PEM and ssl.truststore.location=" + text("ssl.ca.location");
+  }
+  return {.message = "sasl.username and sasl.password are librdkafka's keys", .remedy = std::move(remedy)};
+}
+
 Fallible<std::optional<client::SaslAccount>> ClientConfig::sasl() const {
   if (!text("security.protocol").starts_with("SASL")) return std::nullopt;
   KZ_TRY(const zk::SystemProperties system, load_system_properties(Launcher::kKafkaTool));
@@ -167,23 +261,14 @@ Fallible<std::optional<client::SaslAccount>> ClientConfig::sasl() const {
   } else {
     KZ_TRY(const auto file, load_jaas_file(system));
     const auto section = file.find("KafkaClient");
-    if (section == file.end() || section->second.empty()) {
-      if (has("sasl.username")) {
-        return failure("sasl.username and sasl.password are librdkafka's keys",
-                       fmt::format("write sasl.jaas.config={} required username=\"NAME\" password=\"PASSWORD\";",
-                                   mechanism == "PLAIN" ? zk::kPlainLoginModule : zk::kScramLoginModule));
-      }
-      return failure(
-          "Could not find a 'KafkaClient' entry in the JAAS configuration: set sasl.jaas.config, or "
-          "-Djava.security.auth.login.config=FILE in KAFKA_OPTS");
-    }
+    if (section == file.end() || section->second.empty()) return std::unexpected(missing_login());
     const zk::JaasEntry* const kerberos =
         mechanism == sasl::kGssapi ? zk::find_kerberos_module(section->second) : nullptr;
     account = client::sasl_account(mechanism, kerberos ? *kerberos : section->second[0]);
   }
   if (!account) return std::unexpected(account.error());
   if (mechanism == "OAUTHBEARER") {
-    KZ_TRY(account->token, server::token_source(text("sasl.oauthbearer.token.endpoint.url"), account->login.options));
+    KZ_TRY(account->token, configured_token_source(*this, account->login));
   } else if (mechanism == sasl::kGssapi) {
     KZ_TRY(const auto client, sasl::kafka_kerberos_client(account->login.options, text("sasl.kerberos.service.name")));
     account->kerberos = net::kerberos_initiator(client);
@@ -270,6 +355,8 @@ client::KafkaClientConfig ClientConfig::client_config(std::vector<HostPort> boot
   c.reconnect_backoff_max_ms = number32("reconnect.backoff.max.ms");
   c.retry_backoff_ms = number32("retry.backoff.ms");
   c.metadata_max_age_ms = number32("metadata.max.age.ms");
+  if (has("allow.auto.create.topics") && kind_ == ClientKind::kConsumer)
+    c.allow_auto_topic_creation = boolean("allow.auto.create.topics");
   c.target = hint_target().words;
   c.apache_messages = wait_policy().apache_messages;
   c.warn_unreachable = c.apache_messages || !wait_policy().reports;  // otherwise a hint says more

@@ -6,6 +6,7 @@
 #include <expected>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -35,11 +36,18 @@ class ClientConfig {
   explicit ClientConfig(ClientKind kind);
   // Loads a .properties file. Its entries override existing values.
   std::expected<void, ToolError> load(const std::string& path);
-  void set(const std::string& key, std::string value) { values_[key] = std::move(value); }
-  void set_default(const std::string& key, std::string value) { values_.emplace(key, std::move(value)); }
+  // Config providers apply to all properties, wherever they come from. check() reports a variable that they cannot
+  // resolve.
+  void set(const std::string& key, std::string value);
+  void set_default(const std::string& key, std::string value) {
+    if (has(key)) return;
+    set(key, std::move(value));
+    defaulted_.insert(key);
+  }
   bool has(const std::string& key) const { return values_.contains(key); }
   // Removes and returns a property that belongs to the tool rather than the client. Returns "" if it is not set.
   std::string take(const std::string& key) {
+    given_.erase(key);
     auto node = values_.extract(key);
     return node.empty() ? std::string() : std::move(node.mapped());
   }
@@ -63,11 +71,18 @@ class ClientConfig {
 
  private:
   std::string log_prefix() const;
+  void resolve();
+  void warn_of_unused_keys() const;
+  Failure missing_login() const;
   // The credentials for security.protocol=SASL_PLAINTEXT or SASL_SSL; nullopt otherwise.
   Fallible<std::optional<client::SaslAccount>> sasl() const;
 
   ClientKind kind_;
-  std::map<std::string, std::string> values_;
+  std::map<std::string, std::string> given_;
+  std::map<std::string, std::string> values_;    // given_ with its variables substituted
+  std::map<std::string, std::string> replaced_;  // values that set() has overridden, for a warning
+  std::set<std::string> defaulted_;
+  Fallible<void> resolved_;
 };
 
 }  // namespace kz::cmd

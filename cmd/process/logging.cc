@@ -26,6 +26,7 @@
 
 #include "cmd/process/log_level_list.h"
 #include "cmd/process/rolling_file.h"
+#include "cmd/process/user_logger.h"
 #include "core/base/log_levels.h"
 #include "core/text/escape.h"
 #include "net/audit_backlog.h"
@@ -399,6 +400,10 @@ void start_tool_logging(LogLayout layout, log::Level level) {
   g_is_tool = true;
   g_routes[std::string(log::kRootLogger)] = {std::move(logger), layout};
   install({{std::string(log::kRootLogger), level}});
+  // A command that hides warnings about connections still shows those about its settings, keys and tokens.
+  if (level > log::Level::kWarn) {
+    install({{kUserLogger, log::Level::kWarn}, {"org.apache.kafka.common.security", log::Level::kWarn}});
+  }
   if (const std::string warning = std::exchange(tool_log_settings().warning, ""); !warning.empty())
     log::Logger("kz").warn("{}", warning);
   install(tool_log_settings().levels);

@@ -72,6 +72,23 @@ struct Exchange : std::enable_shared_from_this<Exchange> {
         });
   }
 
+  // Waits for the first token, which another thread fetches. The connection's set-up timeout ends the wait.
+  void begin_with_token(const SaslAccount& account) {
+    constexpr Duration kTokenPollInterval = ms(5);
+    auto token = account.token();
+    if (token) {
+      mechanism = std::make_unique<sasl::OauthClient>(std::move(*token), extensions_of(account.login));
+      return begin();
+    }
+    if (token.error().code != Errc::kWouldBlock) {
+      return done(rejected(ErrorCode::kSaslAuthenticationFailed, "no OAuth token: " + token.error().text(),
+                           "check sasl.oauthbearer.token.endpoint.url and the options in sasl.jaas.config"));
+    }
+    connections.executor().after(kTokenPollInterval, [weak = weak_from_this(), account] {
+      if (const auto self = weak.lock()) self->begin_with_token(account);
+    });
+  }
+
   void on_handshake(const kafka::SaslHandshakeResponse& response) {
     if (response.error_code == ErrorCode::kNone) return advance({});
     const std::string offered = join(response.mechanisms, ", ");
@@ -160,12 +177,8 @@ Login sasl_login(SaslAccount account, RandomBytes random) {
       exchange->mechanism =
           std::make_unique<sasl::ScramClient>(*scram, user, password, token, to_base64(random(kClientNonceRandom)));
     } else if (account.token) {
-      auto token = account.token();
-      if (!token) {
-        exchange->done(rejected(ErrorCode::kSaslAuthenticationFailed, "no OAuth token: " + token.error().text()));
-        return nullptr;
-      }
-      exchange->mechanism = std::make_unique<sasl::OauthClient>(std::move(*token), extensions_of(account.login));
+      exchange->begin_with_token(account);
+      return exchange;
     } else {
       exchange->mechanism = std::make_unique<sasl::PlainClient>(user, password);
     }

@@ -70,7 +70,9 @@ bool has_shell_variable(std::string_view value) {
     return false;
   const std::string_view name = value.substr(dollar + 1);
   if (name.starts_with('{')) return !name.substr(0, name.find('}')).contains(':');
-  return !name.empty() && name[0] >= 'A' && name[0] <= 'Z';
+  // Variables have no lowercase letters by convention, and $ConnectionString is the user name for Azure Event Hubs.
+  const std::string_view word = name.substr(0, name.find_first_of("/,:.-"));
+  return !word.empty() && word[0] >= 'A' && word[0] <= 'Z' && word == upper(word);
 }
 
 // Returns the name if the line starts a section of a JAAS file, and otherwise "".

@@ -363,17 +363,14 @@ Fallible<void> TlsContext::set_key() {
     if (!settings_.key_store.pem.empty()) return failure(fmt::format("the PEM text of {}: {}", name, why));
     return failure(fmt::format("{}.location={}: {}", name, settings_.key_store.location, why));
   };
-  if (keys.empty()) {
-    const auto problem = failed("it contains no private key with a certificate");
+  const auto is_dsa = [](const tls::KeyEntry& entry) { return EVP_PKEY_is_a(entry.key.get(), "DSA") == 1; };
+  if (std::ranges::all_of(keys, is_dsa)) {
+    const auto problem = failed(
+        keys.empty() ? "it contains no private key with a certificate"
+                     : "kz cannot use a DSA key; create an RSA or EC key, as with keytool -genkeypair -keyalg RSA");
     if (side_ == TlsSide::kServer) return problem;
     key_store_logger().warn("{}; connecting without a client certificate", problem.error());
     return {};
-  }
-
-  const auto is_dsa = [](const tls::KeyEntry& entry) { return EVP_PKEY_is_a(entry.key.get(), "DSA") == 1; };
-  if (side_ == TlsSide::kServer && std::ranges::all_of(keys, is_dsa)) {
-    return failed(
-        "kz cannot serve TLS with a DSA key; create an RSA or EC key, as with keytool -genkeypair -keyalg RSA");
   }
 
   // Iterate in reverse so that the first key of each type wins. A server picks the type from the client's algorithms.

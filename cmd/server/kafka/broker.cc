@@ -9,6 +9,7 @@
 #include <thread>
 #include <utility>
 
+#include "cmd/environment/provider_token.h"
 #include "cmd/process/memory_limits.h"
 #include "cmd/process/random_bytes.h"
 #include "cmd/server/common/await.h"
@@ -21,7 +22,6 @@
 #include "cmd/server/kafka/dynamic_config_listener.h"
 #include "cmd/server/kafka/host_lookups.h"
 #include "cmd/server/kafka/metrics_server.h"
-#include "cmd/server/kafka/provider_token.h"
 #include "cmd/server/kafka/store_checks.h"
 #include "cmd/server/kafka/token_file.h"
 #include "core/base/blocking.h"
@@ -244,19 +244,19 @@ Task<Fallible<void>> BrokerServer::Impl::identify() {
 
 Fallible<PeerAccess> BrokerServer::Impl::peer_access(const broker::PeerLogin& login) {
   if (login.mechanism != broker::kOauthBearer) return PeerAccess::make(login);
+  const TokenSettings settings{login.token_url, login.login.options, login.renewal};
   TokenSource source;
   if (login.token_url.empty() || file_of_url(login.token_url)) {
-    KZ_TRY(source, token_source(login.token_url, login.login.options));
+    KZ_TRY(source, token_source(settings));
     if (dry_run_ || login.token_url.empty()) return PeerAccess::make(login, std::move(source));
     TokenFile::Token first = source();
     control_.run_sync([&] { source = token_files_.emplace_back(control_, source, std::move(first)).source(); });
     return PeerAccess::make(login, std::move(source));
   }
-  KZ_TRY(auto request, token_request(login.token_url, login.login.options));
+  KZ_TRY(auto request, token_request(settings));
   if (dry_run_) return PeerAccess::make(login);  // without fetching a token
   control_.run_sync([&] {
-    own_tokens_.push_back(
-        std::make_unique<ProviderToken>(control_, std::move(request), login.token_url, login.renewal));
+    own_tokens_.push_back(std::make_unique<ProviderToken>(control_, std::move(request), settings));
     source = own_tokens_.back()->source();
   });
   return PeerAccess::make(login, std::move(source));

@@ -19,6 +19,8 @@ class Provider:
     def __init__(self, directory, seconds=300, tls=None):
         self.seconds = seconds  # token lifetime
         self.asked = 0
+        self.credentials = "kz:client-secret"
+        self.errors = []  # (status, body) of the next responses to token requests
         self.key = directory / "provider.key"
         kzlib.run("openssl", "genrsa", "-out", self.key, "2048", check=0)
         modulus = (
@@ -36,14 +38,14 @@ class Provider:
         class Handler(http.server.BaseHTTPRequestHandler):
             protocol_version = "HTTP/1.1"
 
-            def respond(self, body):
+            def respond(self, body, status=200):
                 """Responds like an Envoy proxy: rejects HTTP/1.0 and uses chunked encoding."""
                 if self.path == "/moved":
                     self.send_response(307 if self.command == "POST" else 302)
                     self.send_header("Location", "token")
                     self.send_header("Content-Length", "0")
                     return self.end_headers()
-                self.send_response(200 if self.request_version == "HTTP/1.1" else 426)
+                self.send_response(status if self.request_version == "HTTP/1.1" else 426)
                 self.send_header("Transfer-Encoding", "chunked")
                 self.end_headers()
                 for chunk in body[:1], body[1:], "":
@@ -53,9 +55,14 @@ class Provider:
                 self.respond(provider.keys)
 
             def do_POST(self):
-                allowed = self.headers["Authorization"] == "Basic " + base64.b64encode(b"kz:client-secret").decode()
+                allowed = (
+                    self.headers["Authorization"] == "Basic " + base64.b64encode(provider.credentials.encode()).decode()
+                )
                 self.rfile.read(int(self.headers["Content-Length"]))
                 provider.asked += 1
+                if provider.errors:
+                    status, body = provider.errors.pop(0)
+                    return self.respond(json.dumps(body), status)
                 self.respond(json.dumps({"access_token": provider.token("carol", provider.seconds)} if allowed else {}))
 
             def log_message(self, *_):
