@@ -5,12 +5,14 @@
 #include <filesystem>
 #include <utility>
 
+#include "cmd/process/user_logger.h"
 #include "cmd/process/wall_clock.h"
 #include "core/base/error_text.h"
 #include "core/record_schema/avro.h"
 #include "core/record_schema/exact_json.h"
 #include "core/record_schema/json_schema.h"
 #include "core/record_schema/protobuf.h"
+#include "core/text/escape.h"
 #include "core/text/number.h"
 #include "storage/fs.h"
 
@@ -77,7 +79,7 @@ std::optional<schema::SchemaKey> registered_schema_key(std::string_view name, co
   if (name == "latest") return SchemaKey::version(default_subject, SchemaKey::kLatest);
   if (name.starts_with("id:")) {
     const auto id = parse_integer_in<int32_t>(name.substr(3), 1);
-    return id ? std::optional(SchemaKey::id(*id)) : std::nullopt;
+    return id ? std::optional(schema::for_subject(SchemaKey::id(*id), default_subject)) : std::nullopt;
   }
   if (!name.starts_with("subject:")) return std::nullopt;
   name.remove_prefix(name.find(':') + 1);
@@ -143,6 +145,9 @@ std::optional<Fallible<schema::ChosenSchema>> RecordSchemas::choose(const schema
   if (missing_) return std::nullopt;
   if (!found) return failure(found.error().message);
   if (found->id <= 0) return failure("the registry did not tell the id of " + key.text());
+  if (const std::string& rules = catalog_.find(key)->rules; !rules.empty()) {
+    user_logger().warn("kz does not apply the rules of {}: {}", key.text(), escape_controls(rules));
+  }
   return schema::ChosenSchema{.codec = found->codec, .id = found->id};
 }
 

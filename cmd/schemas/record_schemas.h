@@ -19,7 +19,8 @@ namespace kz::cmd {
 std::pair<std::string, std::optional<int32_t>> split_numbered_name(std::string_view name);
 // The forms that registered_schema_key() takes, for messages.
 inline constexpr const char* kRegisteredSchemaForms = "latest, id:ID or subject:NAME[@VERSION]";
-// Returns nullopt unless `name` has one of these forms. "latest" is that of `default_subject`.
+// Returns nullopt unless `name` has one of these forms. `default_subject` is the subject of "latest", and finds the
+// context of an id.
 std::optional<schema::SchemaKey> registered_schema_key(std::string_view name, const std::string& default_subject);
 // Reads and compiles a .avsc, .proto or .json file, named as PATH[@ID] with its id in a registry. Blocks.
 Fallible<schema::ChosenSchema> load_schema_file(const std::string& name);

@@ -1,7 +1,11 @@
 #include "cmd/schemas/schema_registry.h"
 
+#include "cmd/environment/http_service.h"
+#include "cmd/environment/system_properties.h"
+#include "cmd/process/user_logger.h"
 #include "core/base/result.h"
 #include "core/bytes/base64.h"
+#include "core/text/number.h"
 #include "core/text/text.h"
 #include "core/text/url_encoding.h"
 
@@ -24,6 +28,18 @@ std::string take_auth_key(ClientConfig& config, const std::string& name) {
   return prefixed.empty() ? config.take(name) : prefixed;
 }
 
+// As in Confluent's clients, this proxy overrides those of the JVM, and serves every host.
+Fallible<std::optional<net::HttpProxies>> take_registry_proxy(ClientConfig& config) {
+  const std::string host(trim(take_auth_key(config, "proxy.host"))), port(trim(take_auth_key(config, "proxy.port")));
+  if (host.empty() && (port.empty() || port == "-1")) return std::nullopt;  // the defaults
+  const auto number = parse_integer_in<uint16_t>(port, 1);
+  if (host.empty() || host.contains('/') || host.contains('@') || !number) {
+    return failure("the Schema Registry's proxy is invalid",
+                   "set proxy.host to a host name without http://, and proxy.port to a port number");
+  }
+  return net::HttpProxies{.http = HostPort{host, *number}, .https = HostPort{host, *number}};
+}
+
 // Removes USER:PASSWORD@ from the URL and returns it decoded.
 std::string take_user_info(std::string& url) {
   const size_t start = url.contains("://") ? url.find("://") + 3 : 0;
@@ -38,18 +54,27 @@ std::string take_user_info(std::string& url) {
 
 Fallible<std::vector<SchemaRegistry>> SchemaRegistry::configure(ClientConfig config, std::string urls) {
   if (urls.empty()) urls = config.take("schema.registry.url");
+  if (urls.empty()) return std::vector<SchemaRegistry>();
+  KZ_RETURN_IF_ERROR(load_system_properties(Launcher::kKafkaTool));  // for the proxies and the default trust store
+  KZ_TRY(const auto proxy, take_registry_proxy(config));
+
   const std::string source = take_auth_key(config, "basic.auth.credentials.source");
   const std::string configured_user = take_auth_key(config, "basic.auth.user.info");
-  if (!urls.empty() && !source.empty() && source != "USER_INFO" && source != "URL") {
+  if (!source.empty() && source != "USER_INFO" && source != "URL") {
     return failure("basic.auth.credentials.source=" + source + " is not supported", "use USER_INFO or URL");
   }
   const std::string bearer = take_auth_key(config, "bearer.auth.credentials.source");
   const std::string token = take_auth_key(config, "bearer.auth.token");
-  if (!urls.empty() && !bearer.empty() && (bearer != "STATIC_TOKEN" || token.empty())) {
+  if (!bearer.empty() && (bearer != "STATIC_TOKEN" || token.empty())) {
     return failure("bearer.auth.credentials.source=" + bearer + " is not supported",
                    "use STATIC_TOKEN with bearer.auth.token");
   }
   if (token.find_first_of("\r\n") != std::string::npos) return failure("bearer.auth.token must be one line");
+  if (!configured_user.empty() && (!token.empty() || source == "URL")) {
+    user_logger().warn("basic.auth.user.info has no effect with {}",
+                       token.empty() ? "basic.auth.credentials.source=URL" : "bearer.auth.token");
+  }
+
   std::vector<SchemaRegistry> registries;
   for (std::string url : comma_list(urls)) {
     std::string user = take_user_info(url);
@@ -63,7 +88,8 @@ Fallible<std::vector<SchemaRegistry>> SchemaRegistry::configure(ClientConfig con
       return failure("invalid Schema Registry URL '" + url + "': expected http://HOST:PORT or https://HOST:PORT");
     SchemaRegistry& registry = registries.emplace_back();
     registry.name_ = url;
-    registry.base_.url = *parsed;
+    registry.base_ = server::service_request(*parsed, {});
+    if (proxy) registry.base_.proxies = *proxy;
     if (parsed->path == "/") registry.base_.url.path.clear();
     if (!user.empty()) registry.base_.authorization = "Basic " + to_base64(user);
     if (!token.empty()) registry.base_.authorization = "Bearer " + token;

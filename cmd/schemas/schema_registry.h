@@ -1,5 +1,6 @@
 // How to reach a Schema Registry, from the client properties of Confluent's serializers: schema.registry.url,
-// basic.auth.credentials.source, basic.auth.user.info, bearer.auth.token and schema.registry.ssl.*.
+// basic.auth.credentials.source, basic.auth.user.info, bearer.auth.token, proxy.host, proxy.port and
+// schema.registry.ssl.*.
 #pragma once
 #include <string>
 #include <vector>

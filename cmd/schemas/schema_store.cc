@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "cmd/process/user_logger.h"
+#include "cmd/process/wait_policy.h"
 #include "core/admin/browse/record_scan.h"
 #include "core/admin/browse/topic_offsets.h"
 #include "core/base/failure.h"
@@ -33,31 +35,81 @@ Fallible<std::vector<schema::Json>> parse_list(std::string_view body) {
   return schema_failure("invalid response of the registry: expected a JSON array", Errc::kRejected);
 }
 
+// Like Confluent's clients, retries three times. A request that has timed out is not repeated.
+net::HttpClient::Retries registry_retries(const SchemaRegistry& registry, Duration timeout) {
+  return {.count_max = 3,
+          .backoff = {.initial = ms(250), .max = ms(1000)},
+          .window = timeout,
+          .asked_window = 6 * timeout,
+          .on_retry = [&registry](const Failure& error, Duration delay) {
+            if (delay >= kReportStallAfter) user_logger().warn("{}; retrying", registry.failure_text(error));
+          }};
+}
+
 }  // namespace
 
 Task<Fallible<std::string>> SchemaStore::request(std::string path) {
   // Escaping does not keep a server from resolving such a segment.
   if (path.contains("/./") || path.contains("/../")) co_return schema_failure("a registry has no such subject");
   const std::vector<SchemaRegistry>& registries = options_.registries;
-  std::string reasons;
+  // Each of several URLs is tried once before any of them is retried.
+  struct Attempt {
+    size_t index = 0;
+    bool retries = false;
+  };
+  const bool patient = !failing_;
+  std::vector<Attempt> attempts;
+  for (size_t i = 0; i < registries.size(); ++i) {
+    attempts.push_back({(preferred_ + i) % registries.size(), patient && registries.size() == 1});
+  }
+
+  std::map<size_t, std::string> reasons;
   auto kind = Errc::kUnavailable;
-  for (size_t tried = 0, first = preferred_; tried < registries.size(); ++tried) {
-    const size_t index = (first + tried) % registries.size();
+  bool temporary = false;
+  for (size_t i = 0; i < attempts.size(); ++i) {
+    const Attempt attempt = attempts[i];
+    const SchemaRegistry& registry = registries[attempt.index];
     Future<Fallible<std::string>> response;
-    net::HttpClient::Request get = registries[index].request(path);
+    net::HttpClient::Request get = registry.request(path);
     get.timeout = options_.timeout;
     get.body_max = kRegistryResponseBytesMax;
+    if (attempt.retries) get.retries = registry_retries(registry, options_.timeout);
+    const TimePoint timed_out = reactor_.now().mono + options_.timeout;
     const net::HttpClient http(reactor_, std::move(get), response.callback());
     auto body = co_await response;
     if (body || body.error().code == Errc::kNotFound) {
-      preferred_ = index;
+      preferred_ = attempt.index;
+      failing_ = false;
       if (body) co_return std::move(*body);
-      co_return schema_failure(registries[index].failure_text(body.error()));
+      co_return schema_failure(registry.failure_text(body.error()));
     }
+
     if (!SchemaRegistry::is_outage(body.error())) kind = Errc::kRejected;
-    append_separated(reasons, "; ", registries[index].failure_text(body.error()));
+    reasons[attempt.index] = registry.failure_text(body.error());
+    temporary = temporary || http.failed_temporarily();
+    if (http.failed_temporarily() && patient && !attempt.retries && reactor_.now().mono < timed_out) {
+      attempts.push_back({attempt.index, true});
+    }
   }
-  co_return schema_failure(std::move(reasons), kind);
+  failing_ = temporary;
+  std::string text;
+  for (const auto& reason : reasons) append_separated(text, "; ", reason.second);
+  co_return schema_failure(std::move(text), kind);
+}
+
+// The response for an id or a GUID need not name the subject. The context of its references
+// then takes another request, which registries without contexts may not know.
+Task<Fallible<std::string>> SchemaStore::request_context(schema::SchemaKey key) {
+  const bool is_id = key.kind == schema::SchemaKey::Kind::kId;
+  const std::string path =
+      key.registry_path() + (is_id ? "/subjects?deleted=true&subject=" + url_encode(key.name) : "/ids");
+  const auto body = co_await request(path);
+  if (!body && (body.error().code == Errc::kUnavailable || failing_)) co_return std::unexpected(body.error());
+  const auto items = parse_list(body.value_or(""));
+  if (!items || items->empty()) co_return std::string();
+  if (is_id) co_return items->front().text;
+  const std::string context(items->front().text_of("context"));
+  co_return context.size() > 1 ? ":" + context + ":" : std::string();
 }
 
 Task<admin::AdminResult<std::shared_ptr<SchemaStore::Known>>> SchemaStore::apply_new_records() {
@@ -143,9 +195,15 @@ Task<Fallible<schema::RegisteredSchema>> SchemaStore::fetch(schema::SchemaKey ke
     if (found == nullptr) co_return not_in_topic();
     co_return *found;
   }
-  KZ_CO_TRY(const std::string body, co_await request(key.registry_path()));
+  std::string path = key.registry_path();
+  if (key.kind == schema::SchemaKey::Kind::kId && !key.name.empty()) path += "?subject=" + url_encode(key.name);
+  KZ_CO_TRY(const std::string body, co_await request(path));
   auto parsed = schema::RegisteredSchema::from_response(key, body);
   if (!parsed) co_return schema_failure(parsed.error().text());
+  if (parsed->subject.empty() && !parsed->references.empty()) {
+    KZ_CO_TRY(std::string subject, co_await request_context(key));
+    parsed->set_subject(std::move(subject));
+  }
   if (known_->bytes > kKnownBytesMax) known_ = std::make_shared<Known>();
   if (known_->catalog.find(key) == nullptr) known_->bytes += parsed->bytes();
   known_->catalog.add(key, *parsed);

@@ -53,6 +53,8 @@ class SchemaStore {
   };
   Task<Fallible<schema::RegisteredSchema>> fetch(schema::SchemaKey key);
   Task<Fallible<std::string>> request(std::string path);
+  // Returns a subject or a prefix that names the context of an id or a GUID, or "" for the default context.
+  Task<Fallible<std::string>> request_context(schema::SchemaKey key);
   // Reads the records that were added to the topic since the last call.
   Task<Fallible<std::shared_ptr<Known>>> read_topic();
   Task<admin::AdminResult<std::shared_ptr<Known>>> apply_new_records();
@@ -62,6 +64,7 @@ class SchemaStore {
   const Options options_;
   Failure outage_;  // get() sends no request before outage_end_
   TimePoint outage_end_;
+  bool failing_ = false;  // the retries of the last request did not help, so the next one is sent only once
   size_t preferred_ = 0;  // the registry that responded last
   std::shared_ptr<Known> known_ = std::make_shared<Known>();
 };

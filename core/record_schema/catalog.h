@@ -2,6 +2,9 @@
 // I/O: a lookup names the schema that it lacks, and the caller fetches that, adds the outcome and repeats the lookup.
 // It keeps a limited number of codecs, and compiles a schema again if its codec was evicted.
 //
+// Each context of a registry counts its own ids, and a subject such as ":.staging:orders-value" names its context. The
+// key of an id therefore has the subject of the record as its name, which finds the context.
+//
 // Source: the "Schema Registry API Reference"; for _schemas, the records that Karapace 4.1 and Redpanda 24.3 write.
 // Not thread-safe.
 #pragma once
@@ -9,6 +12,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 
 #include "core/base/failure.h"
 #include "core/record_schema/codec.h"
@@ -17,6 +21,12 @@
 namespace kz::schema {
 
 inline constexpr std::string_view kSchemasTopic = "_schemas";
+
+// The key of the schema that `key` means in a record with this subject, such as "orders-value".
+inline SchemaKey for_subject(SchemaKey key, std::string subject) {
+  if (key.kind == SchemaKey::Kind::kId) key.name = std::move(subject);
+  return key;
+}
 
 struct RegisteredSchema {
   struct Reference {
@@ -27,7 +37,11 @@ struct RegisteredSchema {
   SchemaType type = SchemaType::kAvro;
   std::string text{};
   std::vector<Reference> references{};
+  std::string subject{};  // empty if the registry did not tell it
+  std::string rules{};    // the names of the rules that a serializer would apply, such as an encryption
 
+  // Sets the subject, and puts the references that name no context into that of the subject.
+  void set_subject(std::string name);
   // Parses the body of the response to GET key.registry_path().
   static Fallible<RegisteredSchema> from_response(const SchemaKey& key, std::string_view body);
   // The approximate memory that it takes in a catalog, before it is compiled.
@@ -43,7 +57,7 @@ struct SubjectChange {
 
   static SubjectChange parse(int64_t offset, std::string_view key, std::optional<std::string_view> value);
   // The approximate memory that a catalog needs for it.
-  size_t bytes() const { return schema ? schema->bytes() + 2 * subject.size() + guid.size() : 0; }
+  size_t bytes() const { return schema ? schema->bytes() + 4 * subject.size() + guid.size() : 0; }
 };
 
 // Not a Failure, because callers fetch the missing schema and try again.
@@ -86,6 +100,7 @@ class SchemaCatalog {
     std::optional<SchemaKey> unavailable_reference{};  // what the last lookup lacked
   };
   struct References;
+  std::shared_ptr<Entry> exact_entry(const SchemaKey& key) const;
   std::expected<std::shared_ptr<Entry>, LookupError> entry(const SchemaKey& key) const;
   // Appends the schema's references, each after its own. Stops at one that is unavailable, or at a limit.
   Fallible<void> collect_references(const RegisteredSchema& schema, References& references) const;
@@ -96,6 +111,7 @@ class SchemaCatalog {
   std::map<SchemaKey, std::shared_ptr<Entry>> entries_;
   std::map<SchemaKey, LookupError> failures_;
   std::map<std::string, Versions> subjects_;
+  std::set<std::string> contexts_;  // such as ":.staging:"; without the default context
   // The entries that have a codec, oldest first, each with its share of cached_bytes_.
   std::deque<std::pair<std::weak_ptr<Entry>, size_t>> cached_;
   size_t cached_bytes_ = 0;

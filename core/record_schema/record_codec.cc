@@ -61,7 +61,8 @@ Fallible<std::string> decode_framed_by_number(FramedPart framed) {
   return decode_protobuf_by_number(framed.data);
 }
 
-DecodedPart decode_part(SchemaCatalog& catalog, const RecordPart& part, const ChosenSchema& chosen, bool by_number) {
+DecodedPart decode_part(SchemaCatalog& catalog, const RecordPart& part, const ChosenSchema& chosen, bool by_number,
+                        std::string_view topic, std::string_view subject_suffix) {
   if (!part.data) return {};
   const FramedPart framed = FramedPart::of(part);
   ChosenSchema used = chosen;
@@ -71,7 +72,7 @@ DecodedPart decode_part(SchemaCatalog& catalog, const RecordPart& part, const Ch
   };
   if (chosen.codec != nullptr) return result(decode_as_chosen(used, framed, *part.data), false);
   if (framed.schema) {
-    const auto found = catalog.lookup(*framed.schema);
+    const auto found = catalog.lookup(for_subject(*framed.schema, std::string(topic).append(subject_suffix)));
     if (found) {
       used = {.codec = found->codec, .id = found->id};
       return result(decode_framed(used, framed), true);
@@ -108,8 +109,8 @@ DecodedRecord decode_record(SchemaCatalog& catalog, const DecodeOptions& options
     if (!record) return {.value = {.error = LookupError{record.error().text()}}};
     return {{std::move(record->key)}, {std::move(record->value)}};
   }
-  return {decode_part(catalog, key, options.key_schema, false),
-          decode_part(catalog, value, options.value_schema, options.protobuf_by_number),
+  return {decode_part(catalog, key, options.key_schema, false, topic, "-key"),
+          decode_part(catalog, value, options.value_schema, options.protobuf_by_number, topic, "-value"),
           key.data && key.data->size() == sizeof(int64_t) && options.key_schema.codec == nullptr};
 }
 

@@ -158,7 +158,7 @@ def test_a_failing_registry_is_not_asked_again_at_once(kz, dev, topic, tmp_path)
         with console.Console(kz, tmp_path, "-b", dev.bootstrap, "--command-config", tmp_path / "client") as ui:
             assert all("status 504" in value["error"] for _ in range(2) for value in decoded(ui.api(), topic))
             assert ui.api().error("subject", name="..")["code"] == "not_found"
-        assert registry.requests == ["/schemas/ids/1"]
+        assert registry.requests == 4 * [f"/schemas/ids/1?subject={topic}-value"]  # with three retries
 
 
 def test_a_download_fails_if_the_filter_lacked_a_schema(api, dev, topic):

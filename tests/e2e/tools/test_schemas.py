@@ -135,7 +135,10 @@ def test_a_registry_with_tls_and_a_password(dev, topic, tmp_path):
         as_ann = topic, "--command-config", tmp_path / "ann"
         dev.tool("produce", *as_ann, "--value-schema", "latest", input='{"n": 1}\n{"n": 2}\n', check=0)
         assert consume(dev, *as_ann) == ['{"n":1}', '{"n":2}']
-        assert registry.requests == [f"/subjects/{topic}-value/versions/latest", "/schemas/ids/1"]
+        assert registry.requests == [
+            f"/subjects/{topic}-value/versions/latest",
+            f"/schemas/ids/1?subject={topic}-value",
+        ]
 
         anonymous = topic, "--command-config", tmp_path / "anonymous"
         assert "HTTP status 401; check" in dev.tool("consume", *anonymous, check=0).stderr

@@ -22,9 +22,10 @@ def load_example(dev, topics=("orders", "payments", "reviews"), prefix=""):
         dev.tool("produce", topic, "--input", "jsonl", EXAMPLE / f"{name}.jsonl", check=0)
 
 
-def register_in_topic(dev, subject, version, schema_id, schema):
+def register_in_topic(dev, subject, version, schema_id, schema, **more):
     key = json.dumps({"keytype": "SCHEMA", "subject": subject, "version": version})
-    dev.tool("produce", "_schemas", "--key", key, input=json.dumps({"id": schema_id, "schema": schema}), check=0)
+    value = json.dumps({"id": schema_id, "schema": schema, **more})
+    dev.tool("produce", "_schemas", "--key", key, input=value, check=0)
 
 
 class Registry(http.server.ThreadingHTTPServer):
@@ -35,7 +36,8 @@ class Registry(http.server.ThreadingHTTPServer):
         self.authorization = user and "Basic " + base64.b64encode(user.encode()).decode()
         self.schemas = []  # as the values of the topic _schemas
         self.requests = []
-        self.statuses = {}  # by path, for errors
+        self.statuses = {}  # by path without the query, for errors
+        self.script = []  # (status, body, headers) of the next responses, before the ordinary ones
         self.url = f"{'https' if certificate else 'http'}://127.0.0.1:{self.server_port}"
         if certificate:
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
@@ -86,16 +88,20 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def respond(self, entries):
         self.server.requests.append(self.path)
         status = 401 if self.headers["Authorization"] != self.server.authorization else 200 if entries else 404
-        status = self.server.statuses.get(self.path, status)
-        body = json.dumps(entries[-1] if status == 200 else {"error_code": status * 100 + 1, "message": ""}).encode()
+        status = self.server.statuses.get(self.path.partition("?")[0], status)
+        content = entries[-1] if status == 200 else {"error_code": status * 100 + 1, "message": ""}
+        status, content, headers = self.server.script.pop(0) if self.server.script else (status, content, {})
+        body = json.dumps(content).encode()
         self.send_response(status)
+        for header in headers.items():
+            self.send_header(*header)
         self.send_header("Content-Type", "application/vnd.schemaregistry.v1+json")
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
         self.wfile.write(body)
 
     def parts(self):
-        return [urllib.parse.unquote(part) for part in self.path.partition("?")[0].split("/")[1:]]
+        return [urllib.parse.unquote(part) for part in urllib.parse.urlsplit(self.path).path.split("/")[1:]]
 
     def do_GET(self):
         self.respond(self.server.find(self.parts()))

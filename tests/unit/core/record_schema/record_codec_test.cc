@@ -47,7 +47,7 @@ TEST_CASE("Protobuf has message indexes after the id, which may be in a header")
         "000000000102020807");
   add_response(catalog, SchemaKey::guid("00010203-0405-0607-0809-0a0b0c0d0e0f"), body);
   CHECK(shown_value(catalog, "0807", {}, from_hex("01 000102030405060708090a0b0c0d0e0f 0202")) == R"({"n":7})");
-  catalog.add_failure(SchemaKey::id(2), "not found");
+  catalog.add_failure(for_subject(SchemaKey::id(2), "t-value"), "not found");
   CHECK(shown_value(catalog, "0000000002 00 0807", {.protobuf_by_number = true}) == R"({"1":7})");
 }
 
