@@ -159,9 +159,11 @@ void ClientConfig::warn_of_unused_keys() const {
     const ClientKey* k = find_client_key(key);
     const bool is_off = key.starts_with("sasl.") ? !protocol.starts_with("SASL")
                                                  : key.starts_with("ssl.") && !protocol.ends_with("SSL");
-    if (k != nullptr && !k->of(kind_) && kind_ == ClientKind::kAdmin && !wait_policy().apache_messages) {
+    // The admin client retries until its timeout.
+    const bool applies = k != nullptr && k->of(kind_) && (key != "retries" || kind_ != ClientKind::kAdmin);
+    if (k != nullptr && !applies && kind_ == ClientKind::kAdmin && !wait_policy().apache_messages) {
       append_separated(of_other_clients, ", ", key);
-    } else if (k == nullptr || !k->of(kind_)) {
+    } else if (!applies) {
       if (!is_schema_registry_property(key) && is_first_warning(key)) append_separated(unknown, ", ", key);
     } else if (!k->key.implemented && !sasl::is_builtin_class(key, value)) {
       if (is_first_warning(key)) logger.warn("{}={} has no effect in kz", key, value);

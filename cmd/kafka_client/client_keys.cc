@@ -39,7 +39,7 @@ constexpr ClientKey kKeys[] = {
     key("socket.connection.setup.timeout.ms", kL, "10000", kAll, true),
     key("socket.connection.setup.timeout.max.ms", kL, "30000", kAll, false),
     key("connections.max.idle.ms", kL, "540000", kAll, false),
-    key("retries", kI, "2147483647", kP, true, Constraint::at_least(0)),
+    key("retries", kI, "2147483647", kA | kP, true, Constraint::at_least(0)),
     key("default.api.timeout.ms", kI, "60000", kA | kC, true, Constraint::at_least(0)),
     key("metrics.sample.window.ms", kL, "30000", kAll, false, Constraint::at_least(0)),
     key("metrics.num.samples", kI, "2", kAll, false, Constraint::at_least(1)),

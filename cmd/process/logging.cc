@@ -402,7 +402,10 @@ void start_tool_logging(LogLayout layout, log::Level level) {
   install({{std::string(log::kRootLogger), level}});
   // A command that hides warnings about connections still shows those about its settings, keys and tokens.
   if (level > log::Level::kWarn) {
-    install({{kUserLogger, log::Level::kWarn}, {"org.apache.kafka.common.security", log::Level::kWarn}});
+    for (const char* name : {kUserLogger, "org.apache.kafka.common.security.oauthbearer",
+                             "org.apache.kafka.common.security.ssl.DefaultSslEngineFactory"}) {
+      log::set_logger_level(name, log::Level::kWarn);
+    }
   }
   if (const std::string warning = std::exchange(tool_log_settings().warning, ""); !warning.empty())
     log::Logger("kz").warn("{}", warning);

@@ -116,7 +116,7 @@ struct ClientKeys {
   std::atomic<bool> warned = false;  // that none of them suits a server
 };
 
-log::Logger key_store_logger() { return log::Logger("org.apache.kafka.common.security.ssl.SslFactory"); }
+log::Logger key_store_logger() { return log::Logger("org.apache.kafka.common.security.ssl.DefaultSslEngineFactory"); }
 
 // The test certificates of several client libraries are signed with SHA-1.
 bool allows_sha1() {
