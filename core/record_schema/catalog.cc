@@ -148,14 +148,14 @@ std::shared_ptr<SchemaCatalog::Entry> SchemaCatalog::exact_entry(const SchemaKey
   return found == entries_.end() ? nullptr : found->second;
 }
 
-// Searches in the registry's order: the subject itself, then that subject in the other contexts unless it names one,
-// and for an id at last any subject of the same context. Source: getSchemaKeyUsingContexts in Confluent's registry.
+// Searches for an id in the registry's order: under the subject itself, under that subject in the other contexts unless
+// it names one, and under any subject of its context. Source: getSchemaKeyUsingContexts in Confluent's registry.
 std::expected<std::shared_ptr<SchemaCatalog::Entry>, LookupError> SchemaCatalog::entry(const SchemaKey& key) const {
   if (auto found = exact_entry(key)) return found;
   const std::string context = context_of(key.name);
-  if (context.empty() && !key.name.empty()) {
+  if (key.kind == SchemaKey::Kind::kId && context.empty()) {
     for (const std::string& other : contexts_) {
-      if (auto found = exact_entry({key.kind, other + key.name, key.number})) return found;
+      if (auto found = exact_entry(for_subject(key, other + key.name))) return found;
     }
   }
   if (auto found = exact_entry(for_subject(key, context))) return found;

@@ -47,7 +47,7 @@ def contexts(dev):
 def test_the_topic_gives_ids_and_references_of_the_records_context(contexts):
     dev, key, value = contexts, '{"customer":7}', '{"item":{"quantity":3}}'
     dev.create_topic("orders")
-    names = "id:1", "latest", "subject::.staging:orders-value"
+    names = "id:1", "subject::.staging:orders-value"
     for name in names:
         options = "--key-schema", "id:2", "--value-schema", name, "-K", "|"
         dev.tool("produce", "orders", *options, input=f"{key}|{value}\n", check=0)
