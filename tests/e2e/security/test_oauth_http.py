@@ -15,6 +15,7 @@ import pytest
 import kzlib
 from kzlib.security import certs
 from kzlib.security.oauth import Provider, url64
+from kzlib.tools import console
 from kzlib.zookeeper import zklib
 
 pytestmark = pytest.mark.slow
@@ -161,6 +162,9 @@ def test_one_token_serves_all_connections_of_a_tool(kz, tmp_path, secured):
     kzlib.run(kz, "produce", "t", *client, input="one\n", check=0)
     assert kzlib.run(kz, "consume", "t", "--group", "g", *client, check=0).stdout == "one\n"
     assert provider.asked == 3
+    with console.Console(kz, tmp_path, *client) as ui:
+        assert len(ui.api().get("topics/t/records")["records"]) == 1
+    assert provider.asked == 4
 
 
 def test_a_tool_refreshes_its_token_and_outlasts_a_failure(kz, tmp_path, secured):
