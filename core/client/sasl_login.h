@@ -14,7 +14,8 @@ namespace kz::client {
 struct SaslAccount {
   std::string mechanism;  // PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, GSSAPI
   zk::JaasEntry login;    // the JAAS options: username, password, tokenauth
-  // Returns a valid OAUTHBEARER token or a one-line error message. Called for each authentication.
+  // Returns a valid OAUTHBEARER token or a one-line error message. Called for each authentication, and
+  // again while the error is kWouldBlock.
   std::function<Fallible<std::string>()> token{};
   sasl::GssapiInitiator kerberos{};  // needed for GSSAPI
 };

@@ -1,8 +1,8 @@
 // Validates signed JSON Web Tokens against the issuer's public keys.
 //   token := base64url(header) "." base64url(claims) "." base64url(signature)       RFC 7515, RFC 7519
 //   keys  := {"keys":[{"kty":"RSA","kid":...,"n":...,"e":...} | {"kty":"EC","crv":...,"x":...,"y":...}]}   RFC 7517
-// Algorithms: RS256, RS384, RS512, PS256, PS384, PS512, ES256, ES384, ES512 (RFC 7518). Claim validation:
-// ValidatorAccessTokenValidator.java, ClaimValidationUtils.java @ 3.4.0; KIP-768.
+// Algorithms: RS256, RS384, RS512, PS256, PS384, PS512, ES256, ES384, ES512 (RFC 7518); EdDSA with a key of type OKP
+// (RFC 8037). Claim validation: ValidatorAccessTokenValidator.java, ClaimValidationUtils.java @ 3.4.0; KIP-768.
 // Immutable values; thread-safe.
 #pragma once
 #include <openssl/evp.h>
@@ -19,7 +19,7 @@ namespace kz::sasl {
 
 class KeySet {
  public:
-  // Parses a JWKS document and skips unsupported keys. Fails with a one-line message if no usable key remains.
+  // Parses a JWKS document and skips unsupported keys. Fails with kNotFound if no usable key remains.
   static Fallible<KeySet> parse(std::string_view json);
 
   struct Key {
