@@ -22,8 +22,8 @@
 #include "cmd/environment/log4j.h"
 #include "cmd/jvm_only.h"
 #include "cmd/process/process_title.h"
+#include "cmd/process/standard_streams.h"
 #include "cmd/run_class.h"
-#include "cmd/terminal/output.h"
 #include "cmd/tool/run_command.h"
 #include "core/base/file_descriptor_budget.h"
 #include "core/text/copy_mistakes.h"
@@ -109,7 +109,7 @@ int unknown_command(const std::string& name, const std::vector<std::string>& arg
 int complete(std::vector<std::string> words) {
   std::signal(SIGALRM, [](int) { _exit(0); });
   alarm(1);
-  if (std::freopen("/dev/null", "w", stderr) == nullptr) return 1;
+  if (dup2(open("/dev/null", O_WRONLY), STDERR_FILENO) < 0) return 1;
   std::string text;
   for (const std::string& word : complete_word(words)) {
     // Skip names that are unsafe to print: clients choose group ids, and the shell shows them on the terminal.
@@ -206,10 +206,10 @@ int dispatch(int argc, char** argv) {
     if (!invocation.called_as.starts_with("zk")) load_tools_log4j(invocation.called_path);
   }
   invocation.args = std::move(args);
-  escape_stderr_on_terminal();
   const int status = run_command(invocation);
   if (status != 0) container::hint_at_dropped_root(invocation.args);
-  return status;
+  // Apache's tools ignore a failed write.
+  return report_lost_output() && status == 0 && invocation.by_own_name() ? 1 : status;
 }
 
 }  // namespace
@@ -217,6 +217,7 @@ int dispatch(int argc, char** argv) {
 int main(int argc, char** argv) {
   save_argv_location(argc, argv);
   occupy_standard_streams();
+  replace_standard_streams();
   raise_file_limit();
   int status = 1;
   try {

@@ -9,6 +9,7 @@
 
 #include "cmd/process/daemon.h"
 #include "cmd/process/logging.h"
+#include "cmd/process/standard_streams.h"
 #include "storage/fs.h"
 
 namespace kz::dev {
@@ -23,8 +24,7 @@ Fallible<void> stop_when_input_closes() {
 
   std::thread([] {
     char ignored[256];
-    ssize_t got = 1;
-    while (got > 0 || (got < 0 && errno == EINTR)) got = ::read(STDIN_FILENO, ignored, sizeof ignored);
+    while (cmd::read_standard_input(ignored).value_or(0) > 0) continue;
     cmd::request_stop();
   }).detach();
   return {};

@@ -26,6 +26,7 @@
 
 #include "cmd/process/log_level_list.h"
 #include "cmd/process/rolling_file.h"
+#include "cmd/process/standard_streams.h"
 #include "cmd/process/user_logger.h"
 #include "core/base/log_levels.h"
 #include "core/text/escape.h"
@@ -359,6 +360,7 @@ Status create_log_directory(const std::string& path) {
 }
 
 void start_server_logging(const ServerLog& to) {
+  tolerate_lost_output();
   g_myid = to.myid;
   const LogRouting routing = to.log4j ? *to.log4j : default_routing(to);
   LogSinks sinks(to);

@@ -4,9 +4,8 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <cstdio>
-#include <cstring>
 
+#include "cmd/process/standard_streams.h"
 #include "core/text/escape.h"
 
 namespace kz::cmd {
@@ -30,37 +29,12 @@ bool Output::reader_gone() {
 }
 
 void Output::write_all(std::string_view text) {
-  while (!text.empty() && !failed()) {
-    const ssize_t n = ::write(fd_, text.data(), text.size());
-    if (n < 0) {
-      if (errno == EINTR) continue;
-      error_ = errno;
-      return;
-    }
-    text.remove_prefix(static_cast<size_t>(n));
-  }
+  if (!failed()) error_ = write_stream(fd_, text);
 }
 
 int finish_output(Output& out, int status) {
   out.flush();
-  if (!out.failed() || out.error() == EPIPE) return status;
-  std::fprintf(stderr, "kz: cannot write to standard output: %s\n", std::strerror(out.error()));
-  return status == 0 ? 1 : status;
-}
-
-// Error messages contain client-chosen names and are printed in many places, so the escaping is done in the stream
-// itself. glibc allows the standard streams to be replaced.
-void escape_stderr_on_terminal() {
-  if (isatty(STDERR_FILENO) == 0) return;
-  cookie_io_functions_t functions{};
-  functions.write = [](void*, const char* data, size_t size) {
-    Output(STDERR_FILENO, 0).put({data, size});
-    return static_cast<ssize_t>(size);
-  };
-  FILE* const escaping = fopencookie(nullptr, "w", functions);
-  if (escaping == nullptr) return;
-  std::setvbuf(escaping, nullptr, _IONBF, 0);
-  stderr = escaping;
+  return report_lost_output() && status == 0 ? 1 : status;
 }
 
 }  // namespace kz::cmd

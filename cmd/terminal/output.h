@@ -55,13 +55,8 @@ class Output {
   bool held_ = false;
 };
 
-// Flushes the output and returns the tool's exit status. A closed pipe is not a failure, so that `kafka-topics.sh
-// --list | grep -q x` succeeds under `set -o pipefail`, as it does with Apache's tool. Any other write error is printed
-// and turns status 0 into 1.
+// Flushes standard output and returns the tool's exit status. A write error other than a closed pipe is printed, and
+// turns status 0 into 1.
 int finish_output(Output& out, int status);
-
-// If standard error is a terminal, makes the C stream `stderr` escape control characters, as Output does. To be called
-// once, before threads start.
-void escape_stderr_on_terminal();
 
 }  // namespace kz::cmd

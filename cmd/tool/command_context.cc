@@ -4,10 +4,10 @@
 #include <unistd.h>
 
 #include <cstdio>
-#include <iostream>
 
 #include "cmd/cli/option_table.h"
 #include "cmd/environment/system_properties.h"
+#include "cmd/process/standard_streams.h"
 #include "core/text/text.h"
 
 namespace kz::cmd {
@@ -63,15 +63,10 @@ bool ask_to(const std::string& action) {
   cooked.c_lflag |= ICANON | ECHO;
   if (raw) ::tcsetattr(STDIN_FILENO, TCSAFLUSH, &cooked);
   std::fprintf(stderr, "%s? [y/N] ", (upper(action.substr(0, 1)) + action.substr(1)).c_str());
-  std::string reply;
-  const bool answered = static_cast<bool>(std::getline(std::cin, reply));
-  if (!answered) {  // Ctrl-D declines only this question
-    std::fputc('\n', stderr);
-    std::cin.clear();
-    std::clearerr(stdin);
-  }
+  const std::optional<std::string> reply = read_answer();
+  if (!reply) std::fputc('\n', stderr);  // Ctrl-D declines only this question
   if (raw) ::tcsetattr(STDIN_FILENO, TCSANOW, &saved);
-  return answered && is_affirmative(reply);
+  return reply && is_affirmative(*reply);
 }
 
 bool is_affirmative(std::string_view reply) { return lower(reply) == "y" || lower(reply) == "yes"; }

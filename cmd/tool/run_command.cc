@@ -22,6 +22,7 @@
 #include "cmd/kafka_client/grant_hint.h"
 #include "cmd/kafka_client/properties_file.h"
 #include "cmd/process/logging.h"
+#include "cmd/process/standard_streams.h"
 #include "cmd/process/wait_policy.h"
 #include "cmd/tool/tool.h"
 #include "core/base/failure.h"
@@ -133,11 +134,8 @@ void add_dev_login(const Parsed& parsed, std::map<std::string, std::string>& cli
 }  // namespace
 
 int print_text(const std::string& text) {
-  if (std::fwrite(text.data(), 1, text.size(), stdout) != text.size() || std::fflush(stdout) != 0) {
-    std::perror("kz: cannot write to standard output");
-    return 1;
-  }
-  return 0;
+  std::fwrite(text.data(), 1, text.size(), stdout);
+  return report_lost_output() ? 1 : 0;
 }
 
 int run_command(const Invocation& typed) {

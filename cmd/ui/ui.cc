@@ -3,7 +3,6 @@
 #include <termios.h>
 #include <unistd.h>
 #include <cstdio>
-#include <iostream>
 #include <utility>
 
 #include "cmd/cli/command_line.h"
@@ -11,6 +10,7 @@
 #include "cmd/process/daemon.h"
 #include "cmd/process/logging.h"
 #include "cmd/process/service_notifier.h"
+#include "cmd/process/standard_streams.h"
 #include "cmd/ui/console.h"
 #include "cmd/ui/security/owner_access.h"
 #include "cmd/ui/security/request_checks.h"
@@ -33,8 +33,7 @@ std::string read_password(const char* prompt) {
     ::tcsetattr(STDIN_FILENO, TCSANOW, &quiet);
     std::fputs(prompt, stderr);
   }
-  std::string password;
-  std::getline(std::cin, password);
+  std::string password = read_answer().value_or("");
   if (terminal) ::tcsetattr(STDIN_FILENO, TCSANOW, &saved);
   return password;
 }
@@ -44,7 +43,8 @@ int hash_password(const Invocation&, const Parsed&) {
   if (password.empty()) return print_ui_error("the password is empty; type it, or pass it on standard input");
   if (::isatty(STDIN_FILENO) == 1 && read_password("Again: ") != password)
     return print_ui_error("the passwords differ");
-  return std::puts(ui::PasswordHash::create(password).text().c_str()) >= 0 && std::fflush(stdout) == 0 ? 0 : 1;
+  std::puts(ui::PasswordHash::create(password).text().c_str());
+  return 0;
 }
 
 int run_ui(const Invocation& invocation, const Parsed&) {

@@ -53,7 +53,7 @@ LAYERS = {
 CMD_FOLDERS = {
     # What the commands share.
     "process": [],
-    "terminal": [],
+    "terminal": ["process"],
     "certificates": ["process"],
     "environment": ["process"],
     "server": ["environment"],

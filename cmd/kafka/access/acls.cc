@@ -1,10 +1,9 @@
 #include "cmd/kafka/access/acls.h"
 
-#include <iostream>
-
 #include "cmd/cli/command_line.h"
 #include "cmd/kafka/common/value_errors.h"
 #include "cmd/process/logging.h"
+#include "cmd/process/standard_streams.h"
 #include "cmd/tool/java_text.h"
 #include "core/admin/propagation.h"
 #include "core/text/join.h"
@@ -123,13 +122,13 @@ class AclSteps {
     prompt.line(entries.empty() ? "Are you sure you want to delete all ACLs for " + where
                                 : "Are you sure you want to remove ACLs:" + entry_lines(entries) + " from " + where);
     prompt.flush();
-    std::string reply;
-    if (!std::getline(std::cin, reply)) {
+    const std::optional<std::string> reply = read_answer();
+    if (!reply) {
       return std::unexpected(
           illegal_argument("Standard input has no answer, so the ACLs of `" + filter.text() + "` remain",
                            "add --force to remove them without a question"));
     }
-    return is_affirmative(reply);
+    return is_affirmative(*reply);
   }
 
   Done list() {

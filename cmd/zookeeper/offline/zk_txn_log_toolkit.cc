@@ -9,9 +9,10 @@
 #include <algorithm>
 #include <cctype>
 #include <cstdio>
-#include <iostream>
+#include <sstream>
 
 #include "cmd/cli/help.h"
+#include "cmd/process/standard_streams.h"
 #include "cmd/tool/run_command.h"
 #include "cmd/zookeeper/common/zk_cli_args.h"
 #include "cmd/zookeeper/offline/zk_tools.h"
@@ -98,20 +99,27 @@ std::string line_of(const LogEntry& entry) {
   return terminal ? escape_controls(txn_line(*txn)) : txn_line(*txn);
 }
 
-// Asks whether to fix an entry. Returns nullopt for Abort or at the end of input.
-std::optional<bool> confirm_fix() {
+enum class FixAnswer : uint8_t { kYes, kNo, kAbort, kNone };
+
+// Asks whether to fix an entry. Like Java's Scanner, it takes one word of the input for each answer.
+FixAnswer confirm_fix() {
+  static std::istringstream words;
   while (true) {
     fmt::print(stdout, "Would you like to fix it (Yes/No/Abort) ? ");
     std::fflush(stdout);
     std::string answer;
-    if (!(std::cin >> answer)) return std::nullopt;
+    while (!(words >> answer)) {
+      const std::optional<std::string> line = read_answer();
+      if (!line) return FixAnswer::kNone;
+      words = std::istringstream(*line);
+    }
     switch (std::toupper(static_cast<unsigned char>(answer[0]))) {
       case 'Y':
-        return true;
+        return FixAnswer::kYes;
       case 'N':
-        return false;
+        return FixAnswer::kNo;
       case 'A':
-        return std::nullopt;
+        return FixAnswer::kAbort;
       default:
         break;
     }
@@ -174,14 +182,14 @@ int dump(LogFileReader& log, const TxnLogRequest& o) {
     } else if (entry->kind != LogEntry::Kind::kTxn) {
       fmt::print(stdout, "CRC {} - {}", o.recover && o.yes ? "FIXED" : "ERROR", line_of(*entry));
       if (o.recover) {
-        const std::optional<bool> fix = o.yes ? true : confirm_fix();
-        if (!fix) {
+        const FixAnswer fix = o.yes ? FixAnswer::kYes : confirm_fix();
+        if (fix == FixAnswer::kAbort || fix == FixAnswer::kNone) {
           fmt::print(stderr, "Recovery aborted.\n");
-          if (std::cin) return 0;
+          if (fix == FixAnswer::kAbort) return 0;
           hint("standard input has no answer; add --yes to fix every checksum without a question");
           return kUnexpected;
         }
-        if (*fix) checksum = adler32(entry->payload), ++fixed;
+        if (fix == FixAnswer::kYes) checksum = adler32(entry->payload), ++fixed;
       }
     }
     if (!o.recover || o.verbose) fmt::print(stdout, "{}", line_of(*entry));
@@ -279,9 +287,7 @@ int run_txn_log_toolkit(const Invocation& invocation, const Parsed&) {
     return kUnexpected;
   }
   const int status = o.chop && o.zxid ? chop(*log, o) : dump(*log, o);
-  if (std::fflush(stdout) == 0) return status;
-  std::perror("kz: cannot write to standard output");
-  return kUnexpected;
+  return report_lost_output() ? kUnexpected : status;
 }
 
 }  // namespace

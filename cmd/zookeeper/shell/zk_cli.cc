@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include <cstdlib>
-#include <iostream>
 
 #include "cmd/cli/help.h"
 #include "cmd/cli/option_table.h"
@@ -16,6 +15,7 @@
 #include "cmd/environment/zk_login.h"
 #include "cmd/environment/zk_tls.h"
 #include "cmd/process/logging.h"
+#include "cmd/process/standard_streams.h"
 #include "cmd/process/wait_policy.h"
 #include "cmd/server_setup/zk_script_env.h"
 #include "cmd/tool/run_command.h"
@@ -198,20 +198,23 @@ int edit_lines(ZkShell& shell, CliSession& session) {
 }
 
 // With `prompt`, also prints each line that no terminal has echoed, as JLine does.
-int read_lines(ZkShell& shell, CliSession& session, bool prompt) {
+int read_lines(ZkShell& shell, CliSession& session, bool prompt, size_t line_bytes_max) {
   const bool echo = prompt && ::isatty(STDIN_FILENO) == 0;
   // Health checks look for CONNECTED in the prompt. Apache's shell usually connects while it loads JLine.
   if (echo) session.wait_for_connection(kFirstPromptWaitMs);
   ZkConsole& console = session.console();
-  std::string line;
   while (!shell.quit()) {
     if (prompt) console.print(shell.prompt());
     console.flush();
-    if (!std::getline(std::cin, line)) break;
-    if (!line.empty() && line.back() == '\r') line.pop_back();
-    if (echo) console.print(line + "\n");
+    const auto line = read_input_line(line_bytes_max);
+    if (!line) {
+      console.error("kz zk-cli: " + line.error().text() + "; only the commands before it were run");
+      return 1;
+    }
+    if (!*line) break;
+    if (echo) console.print(**line + "\n");
     console.flush();
-    shell.execute_line(line);
+    shell.execute_line(**line);
   }
   return shell.exit_status();
 }
@@ -305,11 +308,12 @@ int run_with(const Invocation& invocation, const std::vector<std::string>& words
     status = shell.exit_status();
   } else {
     if (options.wait) welcome();
-    status = edit ? edit_lines(shell, session) : read_lines(shell, session, jline || terminal);
+    // Room for the largest znode in Base64, and for its path.
+    const size_t line_bytes_max = 2 * std::max(options.client.frame_max, client::ZkClientConfig().frame_max);
+    status = edit ? edit_lines(shell, session) : read_lines(shell, session, jline || terminal, line_bytes_max);
   }
   session.close(false);
-  console.flush();
-  return console.failed() && status == 0 ? 1 : status;
+  return console.finish(status);
 }
 
 int run_cli(const Invocation& invocation, const Parsed& parsed) {

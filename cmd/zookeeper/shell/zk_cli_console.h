@@ -1,7 +1,6 @@
 // ZkConsole serializes zk-cli's output: command results, errors, and watch events that arrive while the user types.
 // Call print() and error() from the main thread; event() may be called from any thread.
 #pragma once
-#include <cerrno>
 #include <cstdio>
 #include <functional>
 #include <mutex>
@@ -41,7 +40,11 @@ class ZkConsole {
     std::lock_guard lock(mutex_);
     editor_ = std::move(fn);
   }
-  bool failed() const { return out_.failed() && out_.error() != EPIPE; }  // a closed pipe is not a failure
+  // See finish_output().
+  int finish(int status) {
+    std::lock_guard lock(mutex_);
+    return finish_output(out_, status);
+  }
 
   bool asks = false;  // whether deleteall asks for confirmation
 
