@@ -78,18 +78,6 @@ constexpr OptionChoices kOptionChoices[] = {
     {"isolation-level", "read_committed|read_uncommitted"},
     {"compression-codec", "none|gzip|snappy|lz4|zstd"}};
 
-// Rejoins the words that the shell split, such as "localhost", ":", "9092".
-void rejoin(std::vector<std::string>& words) {
-  for (size_t i = 1; i < words.size(); ++i) {
-    if (words[i] != ":" && words[i] != "=") continue;
-    words[i - 1] += words[i];
-    if (i + 1 < words.size()) words[i - 1] += words[i + 1];
-    words.erase(words.begin() + static_cast<std::ptrdiff_t>(i),
-                words.begin() + static_cast<std::ptrdiff_t>(std::min(i + 2, words.size())));
-    --i;
-  }
-}
-
 std::string value_given(const std::vector<std::string>& words, const std::string& option) {
   for (size_t i = 0; i + 1 < words.size(); ++i) {
     if (words[i] == "--" + option || words[i] == "-" + option) return words[i + 1];
@@ -304,7 +292,6 @@ bool takes_no_file(const Command& command, const Option& option) {
 }
 
 bool is_option_value(std::vector<std::string> words) {
-  rejoin(words);
   const Command* command = words.size() < 2 ? nullptr : find_command(words[0]);
   if (command == nullptr) return false;
   const Option* option = option_before(*command, words, words.back());
@@ -312,9 +299,6 @@ bool is_option_value(std::vector<std::string> words) {
 }
 
 std::vector<std::string> complete_word(std::vector<std::string> words) {
-  // If the shell split the word at ':', it expects candidates for only the part after the colon.
-  const std::string last = words.empty() || words.back() == ":" || words.back() == "=" ? "" : words.back();
-  rejoin(words);
   const Command* command = words.size() < 2 ? nullptr : find_command(words[0]);
   if (command == nullptr) return {};
   if (is_nickname(words[0])) words[0] = command->name;
@@ -349,8 +333,7 @@ std::vector<std::string> complete_word(std::vector<std::string> words) {
   std::sort(all.begin(), all.end());
   all.erase(std::unique(all.begin(), all.end()), all.end());
   std::erase_if(all, [&](const auto& word) { return !word.starts_with(w.typed); });
-  const size_t skipped = w.typed.size() > last.size() ? w.typed.size() - last.size() : 0;
-  for (auto& word : all) word = w.before + word.substr(skipped);
+  for (auto& word : all) word.insert(0, w.before);
   return all;
 }
 

@@ -9,7 +9,7 @@
 namespace kz::cmd {
 
 // Returns the candidates for the last element of `words`, which may be empty. `words` is the command name followed by
-// its arguments. Handles shells that split words at '=' and ':'.
+// its arguments, all without the shell's quoting. For --option=VALUE, the candidates are those for the value.
 std::vector<std::string> complete_word(std::vector<std::string> words);
 // Whether the option takes a number or a value that complete_word can complete. The shell should not offer file names
 // for such an option.

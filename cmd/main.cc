@@ -112,9 +112,11 @@ int complete(std::vector<std::string> words) {
   if (dup2(open("/dev/null", O_WRONLY), STDERR_FILENO) < 0) return 1;
   std::string text;
   for (const std::string& word : complete_word(words)) {
-    // Skip names that are unsafe to print: clients choose group ids, and the shell shows them on the terminal.
-    if (kz::printable_prefix(word) == word.size() && word.find_first_of("\t\n") == std::string::npos)
+    // Clients choose group ids. Skip those that are unsafe to show on a terminal, or that would be taken for an option.
+    if (kz::printable_prefix(word) == word.size() && word.find_first_of("\t\n") == std::string::npos && !word.empty() &&
+        !word.starts_with('-')) {
       text += word + "\n";
+    }
   }
   if (text.empty() && is_option_value(std::move(words))) return 3;
   return print_text(text);
@@ -127,7 +129,7 @@ int help(const std::vector<std::string>& args) {
   if (args[0] == "--fish") return print_text(fish_completion(takes_no_file));
   if (args[0] == "--markdown") return print_text(markdown_commands());
   if (args[0] == "--config-keys") return print_text(markdown_config_keys());
-  if (args[0] == "--complete") return complete({args.begin() + 1, args.end()});
+  if (args[0] == "--candidates") return complete({args.begin() + 1, args.end()});
   if (args[0] == "--names") {
     std::string names;
     for (const Command* c : commands()) {

@@ -1,4 +1,58 @@
 # bash completion for kz and its script names.
+
+# Splits the line before the cursor, and sets the caller's variables: `args` are the words without their quoting, `quote`
+# is the open quote, `shown` is the text that readline replaces, and `literal` is empty if bash expands the last word.
+_kz_split() {
+  local line=${COMP_LINE:0:COMP_POINT} word= c i begin=0 after_break=0 after_quote=0
+  args=() quote= literal=1
+  for ((i = 0; i < ${#line}; i++)); do
+    c=${line:i:1}
+    if [[ $c == \\ && $quote != \' ]]; then
+      if ((i + 1 == ${#line})); then line=${line:0:i}; break; fi
+      i=$((i + 1))
+      c=${line:i:1}
+      if [[ $quote && $c != [\"\\\$\`] ]]; then word+=\\; fi
+      word+=$c
+    elif [[ $c == "$quote" ]]; then
+      quote=
+    elif [[ $quote ]]; then
+      word+=$c
+      if [[ $quote == \" && $c == [\$\`\!] ]]; then literal=; fi
+    elif [[ $c == [\"\'] ]]; then
+      quote=$c after_quote=$((i + 1))
+    elif [[ $c == [$' \t\n'] ]]; then
+      if ((i > begin)); then args+=("$word"); fi
+      word= literal=1 begin=$((i + 1)) after_break=$((i + 1))
+    else
+      word+=$c
+      if [[ $c == [\$\`\!\*\?\[\{\~\#\<\>\(] ]]; then literal=; fi
+      if [[ $COMP_WORDBREAKS == *"$c"* ]]; then
+        if [[ $c == @ ]]; then after_break=$i; else after_break=$((i + 1)); fi
+      fi
+    fi
+  done
+  args+=("$word")
+  if [[ $quote ]]; then shown=${line:after_quote}; else shown=${line:after_break}; fi
+}
+
+# Offers the word that continues `shown` with the text $1.
+_kz_offer() {
+  local text= special=\' c i
+  if [[ $quote ]]; then
+    if [[ $quote == \" ]]; then special='"$`\!'; fi
+    for ((i = 0; i < ${#1}; i++)); do
+      c=${1:i:1}
+      if [[ $special == *"$c"* ]]; then text+=$quote\\$c$quote; else text+=$c; fi
+    done
+    # Readline takes a quote at either end for the one that opens or closes the word.
+    if [[ $shown$text == "$quote"* ]]; then text=$quote$text; fi
+    if [[ $text == *"$quote" ]]; then text+=$quote; fi
+  elif [[ $1 ]]; then
+    printf -v text %q "$1"
+  fi
+  COMPREPLY+=("$shown$text")
+}
+
 _kz() {
   local cur=${COMP_WORDS[COMP_CWORD]} name=${COMP_WORDS[0]##*/} words kz=kz at=0
   if [[ $name == kz ]]; then
@@ -9,16 +63,20 @@ _kz() {
     kz=${COMP_WORDS[0]} name=${COMP_WORDS[1]} at=1
   fi
   # Ask kz for values such as topics, groups and configuration keys.
-  if [[ $cur != -* && $name != help ]]; then
-    local IFS=$'\n'
-    COMPREPLY=($("$kz" help --complete "$name" "${COMP_WORDS[@]:at+1:COMP_CWORD-at}" 2> /dev/null))
+  local args quote shown literal found candidate typed
+  _kz_split
+  typed=${args[-1]}
+  if [[ $typed == -*=* ]]; then typed=${typed#*=}; fi
+  COMPREPLY=()
+  if [[ $typed != -* && $name != help ]]; then
+    found=$("$kz" help --candidates "$name" "${args[@]:at+1}" 2> /dev/null)
     # Status 3: this word is an option's value, so offer only file names.
-    if [[ $? -eq 3 ]]; then COMPREPLY=($(compgen -f -- "$cur")); return; fi
-    if [[ ${#COMPREPLY[@]} -gt 0 ]]; then
-      if [[ ${COMPREPLY[0]} == *:* ]]; then compopt +o filenames 2> /dev/null; fi  # do not escape the colon in host:9092
+    if [[ $? -eq 3 ]]; then mapfile -t COMPREPLY < <(compgen -f -- "$cur"); return; fi
+    if [[ $found && $literal ]]; then
+      compopt +o filenames 2> /dev/null
+      while IFS= read -r candidate; do _kz_offer "${candidate#"$typed"}"; done <<< "$found"
       return
     fi
-    IFS=$' \t\n'
   fi
   case $name in
     help) words='dev ui topics produce consume status context completion lag consumer-groups groups streams-application-reset console-producer console-consumer get-offsets delete-records reassign-partitions leader-election preferred-replica-election transactions mirror-maker configs rebalance decommission can-stop cluster features metadata-quorum client-metrics acls delegation-tokens zookeeper-security-migration doctor log-dirs dump-log set-aside replica-verification broker-api-versions producer-perf-test consumer-perf-test e2e-latency verifiable-producer verifiable-consumer deploy kafka-server-start kafka-server-stop storage zk-server zk-server-initialize zookeeper-server-start zookeeper-server-stop run-class zk-cli zookeeper-shell zk-cleanup zk-snapshot-toolkit zk-snapshot-comparer zk-snapshot-summary zk-txn-log-toolkit container cub dub ub' ;;
@@ -88,6 +146,6 @@ _kz() {
   esac
   COMPREPLY=($(compgen -W "$words" -- "$cur"))
   # A word that is not an option may be a file name.
-  if [[ $cur != -* && $name != help ]]; then COMPREPLY+=($(compgen -f -- "$cur")); fi
+  if [[ $cur != -* && $name != help ]]; then mapfile -t -O "${#COMPREPLY[@]}" COMPREPLY < <(compgen -f -- "$cur"); fi
 }
 complete -o filenames -F _kz kz kafka-topics kafka-topics.sh kafka-consumer-groups kafka-consumer-groups.sh kafka-groups kafka-groups.sh kafka-streams-application-reset kafka-streams-application-reset.sh kafka-console-producer kafka-console-producer.sh kafka-console-consumer kafka-console-consumer.sh kafka-get-offsets kafka-get-offsets.sh kafka-delete-records kafka-delete-records.sh kafka-reassign-partitions kafka-reassign-partitions.sh kafka-leader-election kafka-leader-election.sh kafka-preferred-replica-election kafka-preferred-replica-election.sh kafka-transactions kafka-transactions.sh kafka-mirror-maker kafka-mirror-maker.sh kafka-configs kafka-configs.sh kafka-cluster kafka-cluster.sh kafka-features kafka-features.sh kafka-metadata-quorum kafka-metadata-quorum.sh kafka-client-metrics kafka-client-metrics.sh kafka-acls kafka-acls.sh kafka-delegation-tokens kafka-delegation-tokens.sh zookeeper-security-migration.sh kafka-log-dirs kafka-log-dirs.sh kafka-dump-log kafka-dump-log.sh kafka-replica-verification kafka-replica-verification.sh kafka-broker-api-versions kafka-broker-api-versions.sh kafka-producer-perf-test kafka-producer-perf-test.sh kafka-consumer-perf-test kafka-consumer-perf-test.sh kafka-e2e-latency kafka-e2e-latency.sh kafka-verifiable-producer kafka-verifiable-producer.sh kafka-verifiable-consumer kafka-verifiable-consumer.sh kafka-server-start.sh kafka-server-stop.sh kafka-storage kafka-storage.sh zkServer zkServer.sh zkServer-initialize zkServer-initialize.sh zookeeper-server-start.sh zookeeper-server-stop.sh kafka-run-class kafka-run-class.sh zkCli zkCli.sh zookeeper-shell.sh zkCleanup zkCleanup.sh zkSnapShotToolkit zkSnapShotToolkit.sh zkSnapshotComparer zkSnapshotComparer.sh zkSnapshotRecursiveSummaryToolkit zkSnapshotRecursiveSummaryToolkit.sh zkTxnLogToolkit zkTxnLogToolkit.sh

@@ -1,7 +1,9 @@
 # fish completion for kz and its script names.
 function __kz_values
-  set -l words (commandline -opc) (commandline -ct)
-  kz help --complete $words[2..-1] 2> /dev/null
+  set -l words (commandline -opc)
+  set -l typed (commandline -ot)
+  # fish would insert a leading ~ without quoting it.
+  kz help --candidates $words[2..-1] "$typed" 2> /dev/null | string match -v -- '~*'
 end
 complete -c kz -n 'not __fish_use_subcommand' -a '(__kz_values)'
 complete -c kz -n __fish_use_subcommand -f -a help -d 'Show help for a command'

@@ -30,6 +30,65 @@ std::vector<std::string> script_names(const Command& command) {
   return out;
 }
 
+// Any client can choose a group's name, and readline inserts a candidate as it is, or quotes it only as far as a file
+// name needs. So the script does the quoting. COMP_WORDS is of no use for that: it is split at colons, and has quotes.
+constexpr const char* kBashFunctions = R"sh(# bash completion for kz and its script names.
+
+# Splits the line before the cursor, and sets the caller's variables: `args` are the words without their quoting, `quote`
+# is the open quote, `shown` is the text that readline replaces, and `literal` is empty if bash expands the last word.
+_kz_split() {
+  local line=${COMP_LINE:0:COMP_POINT} word= c i begin=0 after_break=0 after_quote=0
+  args=() quote= literal=1
+  for ((i = 0; i < ${#line}; i++)); do
+    c=${line:i:1}
+    if [[ $c == \\ && $quote != \' ]]; then
+      if ((i + 1 == ${#line})); then line=${line:0:i}; break; fi
+      i=$((i + 1))
+      c=${line:i:1}
+      if [[ $quote && $c != [\"\\\$\`] ]]; then word+=\\; fi
+      word+=$c
+    elif [[ $c == "$quote" ]]; then
+      quote=
+    elif [[ $quote ]]; then
+      word+=$c
+      if [[ $quote == \" && $c == [\$\`\!] ]]; then literal=; fi
+    elif [[ $c == [\"\'] ]]; then
+      quote=$c after_quote=$((i + 1))
+    elif [[ $c == [$' \t\n'] ]]; then
+      if ((i > begin)); then args+=("$word"); fi
+      word= literal=1 begin=$((i + 1)) after_break=$((i + 1))
+    else
+      word+=$c
+      if [[ $c == [\$\`\!\*\?\[\{\~\#\<\>\(] ]]; then literal=; fi
+      if [[ $COMP_WORDBREAKS == *"$c"* ]]; then
+        if [[ $c == @ ]]; then after_break=$i; else after_break=$((i + 1)); fi
+      fi
+    fi
+  done
+  args+=("$word")
+  if [[ $quote ]]; then shown=${line:after_quote}; else shown=${line:after_break}; fi
+}
+
+# Offers the word that continues `shown` with the text $1.
+_kz_offer() {
+  local text= special=\' c i
+  if [[ $quote ]]; then
+    if [[ $quote == \" ]]; then special='"$`\!'; fi
+    for ((i = 0; i < ${#1}; i++)); do
+      c=${1:i:1}
+      if [[ $special == *"$c"* ]]; then text+=$quote\\$c$quote; else text+=$c; fi
+    done
+    # Readline takes a quote at either end for the one that opens or closes the word.
+    if [[ $shown$text == "$quote"* ]]; then text=$quote$text; fi
+    if [[ $text == *"$quote" ]]; then text+=$quote; fi
+  elif [[ $1 ]]; then
+    printf -v text %q "$1"
+  fi
+  COMPREPLY+=("$shown$text")
+}
+
+)sh";
+
 bool in_table(const Command& command, std::string_view word) {
   return std::any_of(command.options.begin(), command.options.end(),
                      [&](const Option& o) { return word == o.spelled(); });
@@ -89,35 +148,38 @@ std::string bash_completion() {
     if (c->nickname != nullptr) patterns.emplace_back(c->nickname);
     cases += "    " + join(patterns, "|") + ") words=" + shell_quote(join(all_words(*c), " ")) + " ;;\n";
   }
-  return R"(# bash completion for kz and its script names.
-_kz() {
+  return kBashFunctions + std::string(R"(_kz() {
   local cur=${COMP_WORDS[COMP_CWORD]} name=${COMP_WORDS[0]##*/} words kz=kz at=0
   if [[ $name == kz ]]; then
     if [[ $COMP_CWORD -eq 1 ]]; then
-      COMPREPLY=($(compgen -W )" +
+      COMPREPLY=($(compgen -W )") +
          shell_quote(names + " help") + R"( -- "$cur"))
       return
     fi
     kz=${COMP_WORDS[0]} name=${COMP_WORDS[1]} at=1
   fi
   # Ask kz for values such as topics, groups and configuration keys.
-  if [[ $cur != -* && $name != help ]]; then
-    local IFS=$'\n'
-    COMPREPLY=($("$kz" help --complete "$name" "${COMP_WORDS[@]:at+1:COMP_CWORD-at}" 2> /dev/null))
+  local args quote shown literal found candidate typed
+  _kz_split
+  typed=${args[-1]}
+  if [[ $typed == -*=* ]]; then typed=${typed#*=}; fi
+  COMPREPLY=()
+  if [[ $typed != -* && $name != help ]]; then
+    found=$("$kz" help --candidates "$name" "${args[@]:at+1}" 2> /dev/null)
     # Status 3: this word is an option's value, so offer only file names.
-    if [[ $? -eq 3 ]]; then COMPREPLY=($(compgen -f -- "$cur")); return; fi
-    if [[ ${#COMPREPLY[@]} -gt 0 ]]; then
-      if [[ ${COMPREPLY[0]} == *:* ]]; then compopt +o filenames 2> /dev/null; fi  # do not escape the colon in host:9092
+    if [[ $? -eq 3 ]]; then mapfile -t COMPREPLY < <(compgen -f -- "$cur"); return; fi
+    if [[ $found && $literal ]]; then
+      compopt +o filenames 2> /dev/null
+      while IFS= read -r candidate; do _kz_offer "${candidate#"$typed"}"; done <<< "$found"
       return
     fi
-    IFS=$' \t\n'
   fi
   case $name in
     help) words=)" +
          shell_quote(names) + " ;;\n" + cases + R"(  esac
   COMPREPLY=($(compgen -W "$words" -- "$cur"))
   # A word that is not an option may be a file name.
-  if [[ $cur != -* && $name != help ]]; then COMPREPLY+=($(compgen -f -- "$cur")); fi
+  if [[ $cur != -* && $name != help ]]; then mapfile -t -O "${#COMPREPLY[@]}" COMPREPLY < <(compgen -f -- "$cur"); fi
 }
 complete -o filenames -F _kz )" +
          called + "\n";
@@ -141,7 +203,7 @@ _kz() {
   local -a names
   names=(
 )" + names +
-         R"(  )
+         R"sh(  )
   local name=${words[1]:t} kz=kz at=1
   local -a live
   if [[ $name == kz ]]; then
@@ -152,9 +214,10 @@ _kz() {
     kz=${words[1]} name=${words[2]} at=2
   fi
   # Ask kz for values such as topics, groups and configuration keys.
-  if [[ ${words[CURRENT]} != -* && $name != help ]]; then
-    local IFS=$'\n'
-    live=($("$kz" help --complete "$name" "${(@)words[at+1,CURRENT]}" 2> /dev/null))
+  if [[ ( ${words[CURRENT]} != -* || $PREFIX == -*=* ) && $name != help ]]; then
+    local typed=${compstate[quote]}$PREFIX${compstate[quote]}
+    compset -P 1 '-*='
+    live=(${(f)"$("$kz" help --candidates "$name" "${(@Q)words[at+1,CURRENT-1]}" "${(Q)typed}" 2> /dev/null)"})
     if (( $? == 3 )); then  # this word is an option's value
       _files
       return
@@ -166,7 +229,7 @@ _kz() {
   fi
   case $name in
     help) _describe command names ;;
-)" + cases +
+)sh" + cases +
          R"(  esac
 }
 _kz "$@"
@@ -176,8 +239,10 @@ _kz "$@"
 std::string fish_completion(bool (*takes_no_file)(const Command&, const Option&)) {
   std::string out = "# fish completion for kz and its script names.\n";
   out += R"(function __kz_values
-  set -l words (commandline -opc) (commandline -ct)
-  kz help --complete $words[2..-1] 2> /dev/null
+  set -l words (commandline -opc)
+  set -l typed (commandline -ot)
+  # fish would insert a leading ~ without quoting it.
+  kz help --candidates $words[2..-1] "$typed" 2> /dev/null | string match -v -- '~*'
 end
 complete -c kz -n 'not __fish_use_subcommand' -a '(__kz_values)'
 )";

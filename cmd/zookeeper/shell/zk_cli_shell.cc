@@ -179,7 +179,8 @@ LineEditor::Completion ZkShell::complete(const std::string& before_cursor) {
   out.space_after = false;
   if (!session_.connected()) return out;
   for (auto& child : session_.run(admin::list_znode_children, directory).value_or(std::vector<std::string>())) {
-    if (child.starts_with(word.substr(slash + 1))) out.candidates.push_back(std::move(child));
+    // The part before a space would be taken for the whole path, which is another znode's.
+    if (child.starts_with(word.substr(slash + 1)) && !child.contains(' ')) out.candidates.push_back(std::move(child));
   }
   return out;
 }

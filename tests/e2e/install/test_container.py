@@ -709,7 +709,7 @@ def test_a_server_cannot_rename_the_parent_of_a_mount_point(box, source):
 @pytest.mark.root
 def test_every_command_drops_root_before_it_opens_a_file(box):
     node = box().owned_by_root().without_network()
-    commands = ["kz container health", "kz container configure", "kz help --complete topics", "kz context list"]
+    commands = ["kz container health", "kz container configure", "kz help --candidates topics", "kz context list"]
     commands += ["zkServer.sh status", "kafka-storage format -c /a", "kz --script /kz-bin/kafka-topics.sh --version"]
     node.write("/all", "".join(f"{command}\n" for command in commands))
     calls = "--trace=execve,setresuid,open,openat"

@@ -140,8 +140,8 @@ def test_completions_load(home):
         return kzlib.run(
             "bash",
             "-c",
-            f"source {script}; COMP_WORDS=({line}); COMP_CWORD=$((${{#COMP_WORDS[@]}} - 1)); _kz; "
-            "echo ${COMPREPLY[@]}",
+            f"source {script}; COMP_WORDS=({line}); COMP_CWORD=$((${{#COMP_WORDS[@]}} - 1)); "
+            f"COMP_LINE='{line}'; COMP_POINT={len(line)}; _kz; echo ${{COMPREPLY[@]}}",
             check=0,
             cwd=home,
         ).stdout.split()

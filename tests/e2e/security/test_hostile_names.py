@@ -132,7 +132,16 @@ def test_completion_offers_no_hostile_name(server):
         kzlib.wait_for(
             "the commit", lambda: c.ask("OffsetCommit", 3, **commit)["Topics"][0]["Partitions"][0]["ErrorCode"] == 0
         )
-    words = [server.kz, "help", "--complete", "consumer-groups", "--bootstrap-server", server.bootstrap, "--group", "e"]
+    words = [
+        server.kz,
+        "help",
+        "--candidates",
+        "consumer-groups",
+        "--bootstrap-server",
+        server.bootstrap,
+        "--group",
+        "e",
+    ]
     assert kzlib.wait_for("candidates", lambda: kzlib.run(*words).stdout) == "evil-looking\n"
 
 

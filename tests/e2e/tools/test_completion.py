@@ -35,7 +35,8 @@ def shells(kz, dev, tmp_path_factory):
         return kzlib.run(
             "bash",
             "-c",
-            f"source {home}/bash; COMP_WORDS=({quoted}); COMP_CWORD={len(words) - 1}; _kz; "
+            f"source {home}/bash; COMP_WORDS=({quoted}); COMP_CWORD={len(words) - 1}; "
+            f"COMP_LINE='{line}'; COMP_POINT={len(line)}; _kz; "
             f"printf '%s\\n' \"${{COMPREPLY[@]}}\"",
             env=env,
             check=0,
@@ -114,7 +115,7 @@ def test_options_are_not_offered_where_a_file_is_expected(shells):
 
 
 def test_nothing_is_offered_if_the_cluster_is_unreachable(kz):
-    p = kzlib.run(kz, "help", "--complete", "topics", "--bootstrap-server", "127.0.0.1:1", "--topic", "a", timeout=30)
+    p = kzlib.run(kz, "help", "--candidates", "topics", "--bootstrap-server", "127.0.0.1:1", "--topic", "a", timeout=30)
     assert p.stdout == p.stderr == "" and p.returncode in (0, 3)
 
 

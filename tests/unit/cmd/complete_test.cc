@@ -39,15 +39,13 @@ TEST_CASE("choices and keys are offered without a cluster") {
   CHECK(complete_word({"nosuch", ""}).empty());
 }
 
-TEST_CASE("servers of kz.toml are offered, also to a shell that breaks words at colons") {
+TEST_CASE("servers of kz.toml are offered") {
   const std::string path = "/tmp/kz-complete-test-" + std::to_string(getpid()) + ".toml";
   std::ofstream(path) << "[contexts.a]\nbootstrap-server = 'localhost:9092'\n"
                          "[contexts.b]\nbootstrap-server = 'kafka1:9092'\nzookeeper = 'zk1:2181'\n";
   setenv("KZ_CONFIG", path.c_str(), 1);
   CHECK(complete_word({"topics", "--bootstrap-server", ""}) == Words{"kafka1:9092", "localhost:9092"});
   CHECK(complete_word({"topics", "--bootstrap-server", "localhost:90"}) == Words{"localhost:9092"});
-  CHECK(complete_word({"topics", "--bootstrap-server", "localhost", ":", "90"}) == Words{"9092"});
-  CHECK(complete_word({"topics", "--bootstrap-server", "localhost", ":"}) == Words{"9092"});
   CHECK(complete_word({"zk-cli", "-server", "z"}) == Words{"zk1:2181"});
   unsetenv("KZ_CONFIG");
   std::remove(path.c_str());
