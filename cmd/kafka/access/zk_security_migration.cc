@@ -110,11 +110,13 @@ class ZnodeMigration {
     if (code == KeeperCode::kOk || code == KeeperCode::kNoNode) return {};
     return std::unexpected(keeper_error(code, path));
   }
-  Done set_acl_recursively(const std::string& path) {
-    KZ_RETURN_IF_ERROR(set_acl(path));
-    KZ_TRY(const auto names, zk_.children(path));
-    for (const std::string& name : names) {
-      KZ_RETURN_IF_ERROR(set_acl_recursively(path + "/" + name));
+  Done set_acl_recursively(const std::string& root) {
+    for (std::vector<std::string> pending{root}; !pending.empty();) {
+      const std::string path = std::move(pending.back());
+      pending.pop_back();
+      KZ_RETURN_IF_ERROR(set_acl(path));
+      KZ_TRY(const auto names, zk_.children(path));
+      for (auto name = names.rbegin(); name != names.rend(); ++name) pending.push_back(path + "/" + *name);
     }
     return {};
   }

@@ -57,6 +57,22 @@ std::vector<const zk::Node*> SnapshotTree::children(const zk::Node& node) const 
   return out;
 }
 
+std::vector<SnapshotTree::Subtree> SnapshotTree::subtrees(const zk::Node& start) const {
+  std::vector<Subtree> all, todo{{&start}};
+  while (!todo.empty()) {
+    Subtree& one = all.emplace_back(todo.back());
+    todo.pop_back();
+    one.data_bytes = std::ssize(one.node->data());
+    const auto below = children(*one.node);
+    for (auto it = below.rbegin(); it != below.rend(); ++it) todo.push_back({*it, all.size() - 1, one.depth + 1});
+  }
+  for (size_t i = all.size() - 1; i > 0; --i) {
+    all[all[i].parent].descendants += all[i].descendants + 1;
+    all[all[i].parent].data_bytes += all[i].data_bytes;
+  }
+  return all;
+}
+
 std::vector<std::pair<SessionId, int32_t>> SnapshotTree::session_list() const {
   const std::vector<std::pair<SessionId, int32_t>> sorted(sessions.begin(), sessions.end());
   std::vector<uint32_t> hashes;

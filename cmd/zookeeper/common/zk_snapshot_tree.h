@@ -24,10 +24,20 @@ class SnapshotTree {
   zk::DataTree tree;
   zk::SessionTimeouts sessions;
   const zk::Node& root() const { return *tree.find("/"); }
-  std::vector<const zk::Node*> children(const zk::Node& node) const;
+  struct Subtree {
+    const zk::Node* node = nullptr;
+    size_t parent = 0;  // an index into the same list
+    int32_t depth = 0;
+    int64_t descendants = 0, data_bytes = 0;
+  };
+  // Lists the subtree of `start` and all below it, in depth-first order. A path can have many thousands of components,
+  // so no tool may recurse.
+  std::vector<Subtree> subtrees(const zk::Node& start) const;
   std::vector<std::pair<SessionId, int32_t>> session_list() const;
 
  private:
+  std::vector<const zk::Node*> children(const zk::Node& node) const;
+
   std::unordered_map<const zk::Node*, std::vector<const zk::Node*>> children_;  // in snapshot order
 };
 

@@ -5,10 +5,10 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
-#include <iostream>
 #include <map>
 
 #include "cmd/cli/help.h"
+#include "cmd/process/standard_streams.h"
 #include "cmd/terminal/output.h"
 #include "cmd/tool/run_command.h"
 #include "cmd/zookeeper/common/zk_cli_args.h"
@@ -49,22 +49,19 @@ struct TreeInfo {
   std::vector<Layer> depths;
 };
 
-const TreeNode& add(TreeInfo& info, const SnapshotTree& snapshot, const zk::Node& node, const std::string& path,
-                    size_t depth) {
-  TreeNode tree_node;
-  tree_node.path = path;
-  tree_node.size = static_cast<int64_t>(node.data().size());
-  for (const zk::Node* child : snapshot.children(node)) {
-    const std::string child_path = path + "/" + std::string(child->name());
-    const TreeNode& below = add(info, snapshot, *child, child_path, depth + 1);
-    tree_node.size += below.size;
-    tree_node.count += below.count + 1;
-    tree_node.children.push_back(&below);
+TreeInfo tree_info(const SnapshotTree& snapshot) {
+  TreeInfo info;
+  std::vector<TreeNode*> nodes;
+  for (const auto& one : snapshot.subtrees(snapshot.root())) {
+    const auto depth = static_cast<size_t>(one.depth);
+    const std::string path = depth == 0 ? "" : nodes[one.parent]->path + "/" + std::string(one.node->name());
+    TreeNode& node = info.by_path[path] = {.path = path, .size = one.data_bytes, .count = one.descendants};
+    if (depth > 0) nodes[one.parent]->children.push_back(&node);
+    nodes.push_back(&node);
+    if (info.depths.size() <= depth) info.depths.emplace_back();
+    info.depths[depth].push_back(&node);
   }
-  const auto at = info.by_path.emplace(path, std::move(tree_node)).first;
-  if (info.depths.size() <= depth) info.depths.resize(depth + 1);
-  info.depths[depth].push_back(&at->second);
-  return at->second;
+  return info;
 }
 
 class Comparison {
@@ -111,8 +108,9 @@ class Comparison {
           "must start with '/'.\n",
           depth));
       out_.flush();
-      std::string input;
-      if (!std::getline(std::cin, input)) return;
+      const std::optional<std::string> answer = read_answer();
+      if (!answer) return;
+      const std::string& input = *answer;
       thresholds();
       const auto number = parse_integer<int32_t>(input);
       if (input.empty()) {
@@ -218,8 +216,7 @@ std::optional<TreeInfo> load(const std::string& path, Output& out) {
   out.put(fmt::format("Deserialized snapshot in {} in {:.6f} seconds\n", path.substr(path.rfind('/') + 1),
                       seconds_since(begin)));
   const auto read = Clock::now();
-  TreeInfo info;
-  add(info, **snapshot, (*snapshot)->root(), "", 0);
+  TreeInfo info = tree_info(**snapshot);
   out.put(fmt::format("Processed data tree in {:.6f} seconds\n", seconds_since(read)));
   return info;
 }

@@ -25,30 +25,6 @@ constexpr const char* kSummaryUsage =
     "children's stats, 2 ads another level and so on. This ONLY affects the level of details displayed, NOT the "
     "calculation.\n";
 
-struct SubtreeSummary {
-  const zk::Node* node = nullptr;
-  size_t parent = 0;  // an index into the same list
-  int32_t depth = 0;
-  int64_t descendants = 0, data_bytes = 0;
-};
-
-// Lists the subtrees in depth-first order. It does not recurse, because a path can have many thousands of components.
-std::vector<SubtreeSummary> summarize_subtrees(const SnapshotTree& snapshot, const zk::Node& start) {
-  std::vector<SubtreeSummary> all, todo{{&start}};
-  while (!todo.empty()) {
-    SubtreeSummary& one = all.emplace_back(todo.back());
-    todo.pop_back();
-    one.data_bytes = std::ssize(one.node->data());
-    const auto children = snapshot.children(*one.node);
-    for (auto it = children.rbegin(); it != children.rend(); ++it) todo.push_back({*it, all.size() - 1, one.depth + 1});
-  }
-  for (size_t i = all.size() - 1; i > 0; --i) {
-    all[all[i].parent].descendants += all[i].descendants + 1;
-    all[all[i].parent].data_bytes += all[i].data_bytes;
-  }
-  return all;
-}
-
 int run_snapshot_summary(const Invocation& invocation, const Parsed&) {
   const auto& args = invocation.args;
   if (!args.empty() && is_help_option(args[0])) return print_text(command_help(invocation));
@@ -69,7 +45,7 @@ int run_snapshot_summary(const Invocation& invocation, const Parsed&) {
     return 1;
   }
   Output out;
-  for (const SubtreeSummary& one : summarize_subtrees(**snapshot, *start)) {
+  for (const SnapshotTree::Subtree& one : (*snapshot)->subtrees(*start)) {
     if (one.descendants == 0 || (*depth_max != 0 && one.depth > *depth_max)) continue;
     const std::string path = one.depth == 0 ? args[1] : tree.path_of(*one.node);
     out.put(fmt::format("{0} {1}\n{0}   children: {2}\n{0}   data: {3}\n",

@@ -45,28 +45,37 @@ class Printer {
   void details(Zxid zxid_of_name) {
     // Apache counts the root twice, because it is stored under both "" and "/".
     out_.put(fmt::format("ZNode Details (count={}):\n", snapshot_.tree.node_count() + 1));
-    const Zxid last = node(snapshot_.root(), "/");
+    Zxid last = zxid_of_name;
+    for (const auto& one : snapshot_.subtrees(snapshot_.root())) last = std::max(last, node(*one.node));
     out_.put("----\nSession Details (sid, timeout, ephemeralCount):\n");
     for (const auto& [id, timeout] : snapshot_.session_list()) {
       out_.put(fmt::format("{:#016x}, {}, {}\n", static_cast<uint64_t>(id), timeout,
                            snapshot_.tree.ephemerals_of(id).size()));
     }
-    out_.put(fmt::format("----\nLast zxid: 0x{:x}\n", static_cast<uint64_t>(std::max(zxid_of_name, last))));
+    out_.put(fmt::format("----\nLast zxid: 0x{:x}\n", static_cast<uint64_t>(last)));
   }
 
   void json() {
     out_.put(fmt::format("[1,0,{{\"progname\":\"SnapshotFormatter.java\",\"progver\":\"0.01\",\"timestamp\":{}}}",
                          wall_ms()));
-    json_node(snapshot_.root(), "/");
-    out_.put("]");
+    size_t open = 0;  // a node with children opens an array
+    for (const auto& one : snapshot_.subtrees(snapshot_.root())) {
+      const auto depth = static_cast<size_t>(one.depth);
+      const size_t bytes = one.node->data().size();
+      out_.put(fmt::format("{},{}{{\"name\":\"{}\",\"asize\":{},\"dsize\":{},\"dev\":0,\"ino\":{}}}",
+                           std::string(open - depth, ']'), one.descendants == 0 ? "" : "[",
+                           escaped(depth == 0 ? std::string_view("/") : one.node->name()), bytes, bytes, ++inode_));
+      open = one.descendants == 0 ? depth : depth + 1;
+    }
+    out_.put(std::string(open + 1, ']'));
   }
 
   int finish() { return finish_output(out_, 0); }
 
  private:
-  // Prints the subtree and returns its highest zxid.
-  Zxid node(const zk::Node& n, const std::string& path) {
-    out_.put("----\n" + path + "\n");
+  // Prints the node and returns its highest zxid.
+  Zxid node(const zk::Node& n) {
+    out_.put("----\n" + (&n == &snapshot_.root() ? std::string("/") : snapshot_.tree.path_of(n)) + "\n");
     const zk::StatPersisted stat = snapshot_.tree.persisted_of(n);
     out_.put(hex("cZxid", stat.czxid) + "  ctime = " + java_date(stat.ctime) + "\n" + hex("mZxid", stat.mzxid) +
              "  mtime = " + java_date(stat.mtime) + "\n" + hex("pZxid", stat.pzxid) +
@@ -75,19 +84,7 @@ class Printer {
              hex("ephemeralOwner", stat.ephemeral_owner));
     out_.put(data_ ? "  data = " + to_base64(as_text(n.data())) + "\n"
                    : fmt::format("  dataLength = {}\n", n.data().size()));
-    Zxid newest = std::max(stat.mzxid, stat.pzxid);
-    for (const zk::Node* child : snapshot_.children(n)) {
-      newest = std::max(newest, node(*child, (path == "/" ? path : path + "/") + std::string(child->name())));
-    }
-    return newest;
-  }
-
-  void json_node(const zk::Node& n, std::string_view name) {
-    const auto children = snapshot_.children(n);
-    out_.put(fmt::format(",{}{{\"name\":\"{}\",\"asize\":{},\"dsize\":{},\"dev\":0,\"ino\":{}}}",
-                         children.empty() ? "" : "[", escaped(name), n.data().size(), n.data().size(), ++inode_));
-    for (const zk::Node* child : children) json_node(*child, child->name());
-    if (!children.empty()) out_.put("]");
+    return std::max(stat.mzxid, stat.pzxid);
   }
 
   static std::string escaped(std::string_view text) {

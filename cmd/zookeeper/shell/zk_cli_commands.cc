@@ -1,6 +1,7 @@
 #include "cmd/zookeeper/shell/zk_cli_commands.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "cmd/process/wait_policy.h"
 #include "cmd/zk_client/zk_cli_text.h"
@@ -45,19 +46,6 @@ constexpr ZkCommand kZkCommands[] = {
     {"version", "", zk_version},
     {"whoami", "", zk_whoami},
 };
-
-CliStatus visit_below(CliSession& session, const std::string& path, bool watch,
-                      const std::function<CliStatus(const std::string&)>& fn) {
-  auto children = session.run(admin::get_znode_children, path, watch);
-  if (admin::znode_code(children) == zk::KeeperCode::kNoNode) return {};  // deleted since it was listed
-  if (!children) return std::unexpected(children.error());
-  std::ranges::sort(children->names);
-  for (const auto& name : children->names) KZ_RETURN_IF_ERROR(fn(admin::child_path(path, name)));
-  for (const auto& name : children->names) {
-    KZ_RETURN_IF_ERROR(visit_below(session, admin::child_path(path, name), watch, fn));
-  }
-  return {};
-}
 
 }  // namespace
 
@@ -121,7 +109,18 @@ CliStatus visit_tree(CliSession& session, const std::string& path, bool watch,
   KZ_RETURN_IF_ERROR(check_znode_path(path));
   KZ_RETURN_IF_ERROR(session.run(admin::get_znode, path, watch));
   KZ_RETURN_IF_ERROR(fn(path));
-  return visit_below(session, path, watch, fn);
+  // It does not recurse, because a path can have many thousands of components.
+  for (std::vector<std::string> unlisted{path}; !unlisted.empty();) {
+    const std::string parent = std::move(unlisted.back());
+    unlisted.pop_back();
+    auto children = session.run(admin::get_znode_children, parent, watch);
+    if (admin::znode_code(children) == zk::KeeperCode::kNoNode) continue;  // deleted since it was listed
+    if (!children) return std::unexpected(children.error());
+    std::ranges::sort(children->names);
+    for (const auto& name : children->names) KZ_RETURN_IF_ERROR(fn(admin::child_path(parent, name)));
+    for (const auto& name : children->names | std::views::reverse) unlisted.push_back(admin::child_path(parent, name));
+  }
+  return {};
 }
 
 }  // namespace kz::cmd

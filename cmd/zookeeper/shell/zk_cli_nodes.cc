@@ -19,8 +19,9 @@ namespace {
 using zk::KeeperCode;
 using zk::OpCode;
 
-constexpr int64_t kTtlMax = 0xffffffffff;   // EphemeralType.TTL.maxValue()
-constexpr size_t kBatchesInFlightMax = 10;  // ZKUtil.deleteInBatch's rate limit
+constexpr int64_t kTtlMax = 0xffffffffff;         // EphemeralType.TTL.maxValue()
+constexpr size_t kBatchesInFlightMax = 10;        // ZKUtil.deleteInBatch's rate limit
+constexpr size_t kBatchPathBytesMax = 256 << 10;  // a server closes the connection after a request of 1 MiB
 
 // The server accepts any text in place of the digest, and then no login matches the entry.
 void hint_at_plain_password(const zk::Acl& entry) {
@@ -78,8 +79,8 @@ std::expected<std::string, CliError> decode_base64_argument(std::string text) {
   return std::move(*data);
 }
 
-// Deletes `paths` in reverse order, with `batch` deletes per multi transaction. If a batch fails, starts no further
-// batches and returns false.
+// Deletes `paths` in reverse order, with up to `batch` deletes per multi transaction. If a batch fails, starts no
+// further batches and returns false.
 bool delete_in_batches(CliSession& session, const std::vector<std::string>& paths, size_t batch) {
   struct Run {
     size_t next;
@@ -93,8 +94,9 @@ bool delete_in_batches(CliSession& session, const std::vector<std::string>& path
       const auto self = weak.lock();
       while (run->ok && run->next > 0 && run->in_flight < kBatchesInFlightMax) {
         std::vector<client::ZkClient::Op> ops;
-        while (run->next > 0 && ops.size() < batch) {
+        for (size_t bytes = 0; run->next > 0 && ops.size() < batch && bytes < kBatchPathBytesMax;) {
           ops.push_back(client::ZkClient::Op::remove(paths[--run->next]));
+          bytes += paths[run->next].size();
         }
         ++run->in_flight;
         zk.multi(std::move(ops), [run, self](KeeperCode c, const auto&) {
