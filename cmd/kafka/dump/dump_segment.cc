@@ -4,9 +4,9 @@
 
 #include <algorithm>
 #include <future>
-#include <thread>
 
 #include "cmd/kafka/dump/dump_file.h"
+#include "cmd/process/control_group.h"
 #include "storage/kafka/names.h"
 
 namespace kz::cmd {
@@ -124,7 +124,7 @@ std::expected<void, ToolError> dump_segment(storage::FileSystem& fs, const std::
   const int64_t end = std::min<int64_t>(*size, options.bytes_max);
 
   const unsigned count =
-      end <= static_cast<int64_t>(kChunkBytes) ? 1 : std::clamp(std::thread::hardware_concurrency(), 1u, kWorkersMax);
+      end <= static_cast<int64_t>(kChunkBytes) ? 1 : std::min(server::available_cpus(fs), kWorkersMax);
   std::vector<std::unique_ptr<ChunkWorker>> workers;
   while (workers.size() < count) {
     if (!workers.empty()) decoder = make_record_decoder(options.decoder);

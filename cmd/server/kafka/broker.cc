@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "cmd/environment/provider_token.h"
+#include "cmd/process/control_group.h"
 #include "cmd/process/memory_limits.h"
 #include "cmd/process/random_bytes.h"
 #include "cmd/server/common/await.h"
@@ -101,8 +102,6 @@ class BrokerServer::Impl {
   void stop_service();
   void release_resources();
 
-  unsigned cores() const { return options_.cores ? *options_.cores : std::thread::hardware_concurrency(); }
-
   void announce(net::Reactor& reactor) const {
     if (options_.hooks != nullptr) options_.hooks->on_reactor(reactor);
   }
@@ -113,6 +112,7 @@ class BrokerServer::Impl {
 
   storage::FileSystem& fs_;
   BrokerOptions options_;
+  const unsigned cores_ = options_.cores ? *options_.cores : available_cpus(storage::posix_fs());
   log::Logger log_{"kafka.server.KafkaServer"};
   std::optional<config::LoadedConfig> loaded_;
   broker::PeerLogin peer_login_, control_login_;
@@ -280,7 +280,7 @@ Task<Fallible<void>> BrokerServer::Impl::load() {
   };
 
   memory_ = divide_memory(available_memory(fs_) / options_.brokers_in_process,
-                          config::network_threads(wanted_network_threads(*configs_, cores()), cores()));
+                          config::network_threads(wanted_network_threads(*configs_, cores_), cores_));
   if (const int64_t bytes = configs_->current()->queued_max_request_bytes; bytes > 0)
     memory_.frames = static_cast<size_t>(bytes);
   workers_.emplace("request-worker", memory_.workers);
@@ -328,7 +328,7 @@ Task<Fallible<void>> BrokerServer::Impl::load() {
     member_->observe_configs({on_read, [this](const std::string& topic) { storage_->topic_deleted(topic); }});
   });
 
-  peers_->start(*member_, config::fetcher_threads(cores()));
+  peers_->start(*member_, config::fetcher_threads(cores_));
   for (net::Reactor* const reactor : peers_->reactors()) announce(*reactor);
 
   auto loading = zookeeper_->call<void>("configurations", [&](auto done) { member_->load_configs(std::move(done)); });
@@ -336,7 +336,7 @@ Task<Fallible<void>> BrokerServer::Impl::load() {
 
   if (memory_.producers > 0) storage_->limit_producers(memory_.producers);
   report_waiting("the logs to be loaded");
-  Fallible<void> read = storage_->load(*configs_, cores(), memory_.frames);
+  Fallible<void> read = storage_->load(*configs_, cores_, memory_.frames);
   logs_loaded_ = read.has_value();
   co_return read;
 }
@@ -345,7 +345,7 @@ Fallible<void> BrokerServer::Impl::bind() {
   const config::KafkaConfig config = *configs_->current();  // includes dynamic changes
 
   // A dynamic change may double num.network.threads, so idle reactors are created in advance.
-  const size_t reactors = config::network_threads(2 * int64_t{wanted_network_threads(*configs_, cores())}, cores());
+  const size_t reactors = config::network_threads(2 * int64_t{wanted_network_threads(*configs_, cores_)}, cores_);
   std::vector<net::Reactor*> pointers;
   for (size_t i = 0; i < reactors; ++i) {
     network_.push_back(std::make_unique<net::Reactor>(fmt::format("network-{}", i)));
@@ -371,7 +371,7 @@ Fallible<void> BrokerServer::Impl::bind() {
   listeners_.emplace(*socket_server_, *broker_, memory_, options_.properties.values, options_.add_ipv6_loopback);
   control_.run_sync([this] {
     config_listener_.emplace(DynamicConfigListener::Parts{control_, *broker_, *member_, *peers_, *storage_,
-                                                          *socket_server_, *listeners_, *host_lookups_, cores(),
+                                                          *socket_server_, *listeners_, *host_lookups_, cores_,
                                                           network_.size()});
     config_listener_->reconfigure();
   });
@@ -582,7 +582,7 @@ BrokerDryRunResult BrokerServer::Impl::dry_run(const BrokerDryRun& input) {
   if (passed(open_storage())) {
     const std::string cluster = input.cluster_id == "" ? kNoClusterId : input.cluster_id.value_or("");
     if (passed(storage_->check_identity(cluster, id_)) && !input.running)
-      passed(storage_->load(*configs_, cores(), memory_.frames));
+      passed(storage_->load(*configs_, cores_, memory_.frames));
   }
 
   out.configs = std::move(configs_);
