@@ -69,6 +69,9 @@ class Client {
   // Changes api_timeout_ms for later requests.
   void set_timeout(int32_t api_timeout_ms) { calls_.set_timeout(api_timeout_ms); }
 
+  // Whether a change of topics waits and is repeated while controller_mutation_rate rejects it (KIP-599).
+  bool retry_on_quota_violation = true;
+
   // The callback layer underneath, for broker discovery and for aborting calls.
   AdminCalls& calls() { return calls_; }
 

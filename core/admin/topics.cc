@@ -5,6 +5,7 @@
 
 #include "core/admin/cluster.h"
 #include "core/admin/configs.h"
+#include "core/admin/retries.h"
 #include "core/kafka/message/create_partitions.h"
 #include "core/kafka/message/create_topics.h"
 #include "core/kafka/message/delete_topics.h"
@@ -35,25 +36,60 @@ std::vector<kafka::MetadataResponse::MetadataResponseTopic> take_topics(Client& 
   return topics;
 }
 
-// Returns the first error among the per-topic results of a change. `applied` is false for a validate-only request.
-// `ambiguous` is the error that an earlier attempt of this call may have caused, or kNone. It is reported as a timeout.
-template <class Results>
-AdminResult<void> first_topic_error(const Results& results, bool applied, ErrorCode ambiguous) {
-  AdminResult<void> out;
-  std::vector<std::string> failed, succeeded;
-  for (const auto& result : results) {
-    const bool ok = result.error_code == ErrorCode::kNone;
-    (ok ? succeeded : failed).push_back(std::optional<std::string>(result.name).value_or("?"));
-    if (ok || !out) continue;
-    out = result.error_code == ambiguous ? std::unexpected(AdminError::of(ErrorCode::kRequestTimedOut))
-                                         : error_of(result);
+// The results of a change of topics, over all its requests. Topics that exceed the mutation quota are sent again.
+class TopicChange {
+ public:
+  // `applied` is false for a validate-only request.
+  TopicChange(Client& client, bool applied)
+      : client_(client),
+        retries_(client, client.api_timeout()),
+        deadline_(client.now().mono + client.api_timeout()),
+        applied_(applied) {}
+
+  // Records the results of one response. `ambiguous` is the error that an earlier attempt of that call may have caused,
+  // or kNone. It is reported as a timeout.
+  template <class Results>
+  void add(const Results& results, int32_t throttle_time_ms, ErrorCode ambiguous) {
+    throttled_.clear();
+    delay_ = ms(std::max<int64_t>(throttle_time_ms, client_.calls().client().config().retry_backoff_ms));
+    const bool may_wait = client_.retry_on_quota_violation && client_.now().mono + delay_ < deadline_;
+    for (const auto& result : results) {
+      std::string name = std::optional<std::string>(result.name).value_or("?");
+      if (result.error_code == ErrorCode::kThrottlingQuotaExceeded && may_wait &&
+          retries_.allow("the mutation quota", result.error_code, client_.calls().client().cluster().controller)) {
+        throttled_.insert(std::move(name));
+        continue;
+      }
+      const bool ok = result.error_code == ErrorCode::kNone;
+      (ok ? succeeded_ : failed_).push_back(std::move(name));
+      if (ok || !first_error_) continue;
+      first_error_ = result.error_code == ambiguous ? std::unexpected(AdminError::of(ErrorCode::kRequestTimedOut))
+                                                    : error_of(result);
+    }
   }
-  if (!out && results.size() > 1) {
-    if (!applied) succeeded.clear();
-    out.error().set_details({.failed_topics = std::move(failed), .changed_topics = std::move(succeeded)});
+
+  bool is_throttled(const std::string& topic) const { return throttled_.contains(topic); }
+  Duration delay() const { return delay_; }  // before the next request
+  bool is_finished() const { return throttled_.empty(); }
+
+  AdminResult<void> result() {
+    if (!first_error_ && failed_.size() + succeeded_.size() > 1) {
+      if (!applied_) succeeded_.clear();
+      first_error_.error().set_details({.failed_topics = std::move(failed_), .changed_topics = std::move(succeeded_)});
+    }
+    return std::move(first_error_);
   }
-  return out;
-}
+
+ private:
+  Client& client_;
+  Retries retries_;
+  TimePoint deadline_;
+  Duration delay_{};
+  bool applied_;
+  AdminResult<void> first_error_;
+  std::vector<std::string> failed_, succeeded_;
+  std::set<std::string> throttled_;
+};
 
 Task<AdminResult<void>> send_create_partitions(Client& client, AddPartitionsPlan plan, bool validate_only) {
   kafka::CreatePartitionsRequest request;
@@ -68,10 +104,15 @@ Task<AdminResult<void>> send_create_partitions(Client& client, AddPartitionsPlan
       t.assignments.reset();
     }
   }
-  KZ_CO_TRY(const auto response, co_await client.send<kafka::CreatePartitionsResponse>(
-                                     "createPartitions", Route::controller(), 0, std::move(request)));
-  const ErrorCode ambiguous = response.retried ? ErrorCode::kInvalidPartitions : ErrorCode::kNone;
-  co_return first_topic_error(response.body.results, !validate_only, ambiguous);
+  for (TopicChange change(client, !validate_only);;) {
+    KZ_CO_TRY(const auto response, co_await client.send<kafka::CreatePartitionsResponse>(
+                                       "createPartitions", Route::controller(), 0, request));
+    change.add(response.body.results, response.body.throttle_time_ms,
+               response.retried ? ErrorCode::kInvalidPartitions : ErrorCode::kNone);
+    if (change.is_finished()) co_return change.result();
+    std::erase_if(request.topics, [&](const auto& topic) { return !change.is_throttled(topic.name); });
+    co_await client.sleep(change.delay());
+  }
 }
 
 void keep_overrides(const std::vector<ConfigEntry>& entries, TopicDescription& topic) {
@@ -262,32 +303,41 @@ Task<AdminResult<void>> create_topic(Client& client, NewTopic topic) {
 
   const bool uses_defaults = topic.assignment.empty() && (topic.partitions < 0 || topic.replication_factor < 0);
   const int16_t min_version = uses_defaults ? 4 : topic.validate_only ? 1 : 0;
-  KZ_CO_TRY(const auto response, co_await client.send<kafka::CreateTopicsResponse>("createTopics", Route::controller(),
-                                                                                   min_version, std::move(request)));
-  const ErrorCode ambiguous = response.retried && !topic.may_exist ? ErrorCode::kTopicAlreadyExists : ErrorCode::kNone;
-  co_return first_topic_error(response.body.topics, true, ambiguous);
+  for (TopicChange change(client, true);;) {
+    KZ_CO_TRY(const auto response, co_await client.send<kafka::CreateTopicsResponse>(
+                                       "createTopics", Route::controller(), min_version, request));
+    change.add(response.body.topics, response.body.throttle_time_ms,
+               response.retried && !topic.may_exist ? ErrorCode::kTopicAlreadyExists : ErrorCode::kNone);
+    if (change.is_finished()) co_return change.result();
+    co_await client.sleep(change.delay());
+  }
 }
 
 Task<AdminResult<void>> delete_topics(Client& client, std::vector<std::string> names) {
-  AnyRequest request =
-      AnyRequest::of<kafka::DeleteTopicsRequest, kafka::DeleteTopicsResponse>([names](int16_t version) {
-        kafka::DeleteTopicsRequest versioned;
-        if (version >= 6) {
-          for (const auto& name : names) versioned.topics.emplace_back().name = name;
-        } else {
-          versioned.topic_names = names;
-        }
-        return versioned;
-      });
-  KZ_CO_TRY(auto response, co_await client.send<kafka::DeleteTopicsResponse>("deleteTopics", Route::controller(), 1,
-                                                                             std::move(request)));
-  for (auto& result : response.body.responses) {
-    // An earlier attempt may have deleted the topic.
-    if (response.retried && result.error_code == ErrorCode::kUnknownTopicOrPartition) {
-      result.error_code = ErrorCode::kNone;
+  for (TopicChange change(client, true);;) {
+    AnyRequest request =
+        AnyRequest::of<kafka::DeleteTopicsRequest, kafka::DeleteTopicsResponse>([names](int16_t version) {
+          kafka::DeleteTopicsRequest versioned;
+          if (version >= 6) {
+            for (const auto& name : names) versioned.topics.emplace_back().name = name;
+          } else {
+            versioned.topic_names = names;
+          }
+          return versioned;
+        });
+    KZ_CO_TRY(auto response, co_await client.send<kafka::DeleteTopicsResponse>("deleteTopics", Route::controller(), 1,
+                                                                               std::move(request)));
+    for (auto& result : response.body.responses) {
+      // An earlier attempt may have deleted the topic.
+      if (response.retried && result.error_code == ErrorCode::kUnknownTopicOrPartition) {
+        result.error_code = ErrorCode::kNone;
+      }
     }
+    change.add(response.body.responses, response.body.throttle_time_ms, ErrorCode::kNone);
+    if (change.is_finished()) co_return change.result();
+    std::erase_if(names, [&](const std::string& name) { return !change.is_throttled(name); });
+    co_await client.sleep(change.delay());
   }
-  co_return first_topic_error(response.body.responses, true, ErrorCode::kNone);
 }
 
 Task<AdminResult<AddPartitionsPlan>> plan_add_partitions(Client& client, AddPartitionsOptions options) {

@@ -159,6 +159,7 @@ std::expected<int, ToolError> run_topic_delete(Tool& tool, const TopicOptions& o
 
 std::expected<int, ToolError> api_steps(Tool& tool, const std::string& action) {
   KZ_TRY(const auto options, read_topic_options(tool.options, tool.out, /*broker_validates=*/true));
+  tool.session.client().retry_on_quota_violation = tool.invocation.by_own_name();  // TopicCommand turns it off
   if (action == "alter") return run_topic_alter(tool, options);
   if (action == "delete") return run_topic_delete(tool, options);
   if (action == "create") return status_of(run_topic_create(tool, options));

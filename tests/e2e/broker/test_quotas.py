@@ -143,9 +143,9 @@ def test_request_quota_throttles_a_busy_client(dev):
 def test_controller_mutation_quota_rejects_topic_changes(dev, topic):
     with quota(dev, "--entity-type", "users", "--entity-default", controller_mutation_rate=1):
         dev.create_topic(topic, 60)  # uses up the quota for one minute
-        rejected = dev.tool("topics", "--create", "--topic", topic + "-b", check=1)
+        rejected = dev.tool("kafka-topics.sh", "--create", "--topic", topic + "-b", check=1)
         assert "The throttling quota has been exceeded." in rejected.stdout + rejected.stderr
-        rejected = dev.tool("topics", "--delete", "--topic", topic, check=1)
+        rejected = dev.tool("kafka-topics.sh", "--delete", "--topic", topic, check=1)
         assert "The throttling quota has been exceeded." in rejected.stdout + rejected.stderr
     dev.create_topic(topic + "-b")
 
