@@ -17,6 +17,8 @@
 #include <cwchar>
 #include <mutex>
 
+#include "cmd/process/standard_streams.h"
+#include "cmd/terminal/display_width.h"
 #include "core/base/file_descriptor.h"
 
 namespace kz::cmd {
@@ -62,13 +64,7 @@ void restore_terminal_on_signals() {
   }
 }
 
-void write_all(std::string_view text) {
-  while (!text.empty()) {
-    const ssize_t n = ::write(STDOUT_FILENO, text.data(), text.size());
-    if (n < 0 && errno != EINTR && errno != EAGAIN) return;
-    if (n > 0) text.remove_prefix(static_cast<size_t>(n));
-  }
-}
+void write_all(std::string_view text) { write_stream(STDOUT_FILENO, text); }
 
 size_t terminal_width() {
   winsize size{};
@@ -84,10 +80,6 @@ void select_utf8_locale() {
 }
 
 constexpr char kEndOfTransmission = 4;
-
-size_t characters(std::string_view utf8) {
-  return static_cast<size_t>(std::count_if(utf8.begin(), utf8.end(), [](char c) { return (c & 0xc0) != 0x80; }));
-}
 
 }  // namespace
 
@@ -119,7 +111,7 @@ struct LineEditor::Impl {
   void clear_edited() {
     const LineInfo* line = el_line(el);
     const size_t before =
-        characters(prompt_text) + characters({line->buffer, static_cast<size_t>(line->cursor - line->buffer)});
+        display_width(prompt_text) + display_width({line->buffer, static_cast<size_t>(line->cursor - line->buffer)});
     if (const size_t rows = before / terminal_width(); rows > 0) write_all("\x1b[" + std::to_string(rows) + "A");
     write_all("\r\x1b[J");
   }
@@ -222,7 +214,7 @@ LineEditor::LineEditor(const char* program, Prompt prompt, Completer completer) 
   }
   restore_terminal_on_signals();
   self.el = el_init_fd(program, stdin, stdout, stderr, STDIN_FILENO, STDOUT_FILENO,
-                       STDERR_FILENO);  // fileno(stderr) may be -1
+                       STDERR_FILENO);  // the C streams have no fileno()
   el_set(self.el, EL_CLIENTDATA, impl_.get());
   el_set(self.el, EL_PROMPT, &Impl::prompt_callback);
   el_set(self.el, EL_EDITOR, "emacs");
@@ -320,7 +312,7 @@ std::string common_prefix(const std::vector<std::string>& words) {
 
 std::string in_columns(const std::vector<std::string>& words, size_t width) {
   size_t widest = 0;
-  for (const auto& w : words) widest = std::max(widest, characters(w));
+  for (const auto& w : words) widest = std::max(widest, display_width(w));
   const size_t columns = std::max<size_t>(1, (width + 2) / (widest + 3));
   const size_t rows = (words.size() + columns - 1) / columns;
   std::string out;
@@ -328,7 +320,7 @@ std::string in_columns(const std::vector<std::string>& words, size_t width) {
     std::string line;
     for (size_t at = row; at < words.size(); at += rows) {
       line += words[at];
-      if (at + rows < words.size()) line += std::string(widest + 3 - characters(words[at]), ' ');
+      if (at + rows < words.size()) line += std::string(widest + 3 - display_width(words[at]), ' ');
     }
     out += line + "\n";
   }

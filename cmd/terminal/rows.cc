@@ -10,6 +10,7 @@
 #include <string>
 #include <utility>
 
+#include "cmd/terminal/display_width.h"
 #include "core/base/check.h"
 #include "core/text/escape.h"
 #include "core/text/join.h"
@@ -80,11 +81,6 @@ std::string title(std::string_view key) {
   std::string out(key);
   for (char& c : out) c = c == '_' ? '-' : static_cast<char>(c >= 'a' && c <= 'z' ? c - 'a' + 'A' : c);
   return out;
-}
-
-// Counts characters, not bytes.
-size_t width_of(std::string_view text) {
-  return static_cast<size_t>(std::count_if(text.begin(), text.end(), [](char c) { return (c & 0xC0) != 0x80; }));
 }
 
 // Prints one line per top-level member, and one line per element in an array of objects.
@@ -257,7 +253,7 @@ void Rows::store_cells(std::string& cells, const json::array& row) {
     std::string text = bar ? progress_bar(value.get_int64()) : escape_to_one_line(cell_text(value));
     if (text.empty()) text = "-";      // keeps the number of fields per line constant for awk
     constexpr size_t kWidthMax = 512;  // one long record must not widen every line
-    if (const size_t width = width_of(text); width <= kWidthMax) s.width = std::max(s.width, width);
+    if (const size_t width = display_width(text); width <= kWidthMax) s.width = std::max(s.width, width);
     const bool estimate = text.size() > 1 && text[0] == '~' && text.find_first_not_of("0123456789", 1) == text.npos;
     s.right = s.right && (is_number(value) || value.is_null() || estimate);
     put_cell(cells, {column.tone == nullptr ? Tone::kPlain : column.tone(value), text});
@@ -282,7 +278,7 @@ void Rows::print_table(Output& out) const {
   const auto print_line = [&](const std::vector<Cell>& cells) {
     line.clear();
     for (size_t i = 0; i < shown_.size(); ++i) {
-      const size_t padding = shown_[i].width - std::min(shown_[i].width, width_of(cells[i].text));
+      const size_t padding = shown_[i].width - std::min(shown_[i].width, display_width(cells[i].text));
       line.append((i == 0 ? 0 : 2) + (shown_[i].right ? padding : 0), ' ');
       line += colored ? std::string_view(toned(cells[i].tone, cells[i].text)) : cells[i].text;
       if (!shown_[i].right && i + 1 < shown_.size()) line.append(padding, ' ');

@@ -5,6 +5,9 @@
 
 #include <algorithm>
 
+#include "cmd/terminal/display_width.h"
+#include "core/text/utf8.h"
+
 namespace kz::cmd {
 namespace {
 
@@ -22,9 +25,11 @@ std::string truncate_line(std::string_view line, size_t columns) {
       i = end;
       continue;
     }
-    const bool starts_character = (line[i] & 0xC0) != 0x80;
-    if (starts_character && ++width > columns) break;
-    out += line[i];
+    const std::string_view character = line.substr(i, std::max<size_t>(first_code_point(line.substr(i)).bytes, 1));
+    width += display_width(character);
+    if (width > columns) break;
+    out += character;
+    i += character.size() - 1;
   }
   if (width > columns && colored) out += kResetColor;
   return out;

@@ -2,6 +2,8 @@
 
 #include <cstdio>
 
+#include "cmd/process/wait_policy.h"
+#include "cmd/terminal/display_width.h"
 #include "core/text/number.h"
 
 namespace kz::cmd {
@@ -34,16 +36,32 @@ std::expected<std::vector<int32_t>, ToolError> java_ints(const std::string& text
   return out;
 }
 
+size_t cell_width(std::string_view text) {
+  return wait_policy().apache_messages ? utf16_length(text) : display_width(text);
+}
+
+std::string padded_cell(std::string_view text, size_t width) {
+  std::string cell;
+  put_cell(cell, text, width);
+  cell.pop_back();
+  return cell;
+}
+
+void put_cell(std::string& line, std::string_view text, size_t width) {
+  line += text;
+  line.append(width - std::min(width, cell_width(text)) + 1, ' ');
+}
+
 void put_java_table(Output& out, const std::vector<std::string>& headers,
                     const std::vector<std::vector<std::string>>& rows) {
   std::vector<size_t> widths;
-  for (const auto& h : headers) widths.push_back(h.size());
+  for (const auto& h : headers) widths.push_back(cell_width(h));
   for (const auto& row : rows) {
-    for (size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], row[i].size());
+    for (size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], cell_width(row[i]));
   }
   const auto put = [&](const std::vector<std::string>& row) {
     std::string line;
-    for (size_t i = 0; i < row.size(); ++i) line += row[i] + std::string(widths[i] - row[i].size(), ' ') + "\t";
+    for (size_t i = 0; i < row.size(); ++i) line += padded_cell(row[i], widths[i]) + "\t";
     out.line(line);
   };
   put(headers);

@@ -32,12 +32,13 @@ std::vector<T> duplicates(std::vector<T> list) {
   return out;
 }
 
-// Appends `text` left-aligned in `width` columns, like "%-20s", followed by a space.
-inline void put_cell(std::string& line, std::string_view text, size_t width) {
-  const size_t length = utf16_length(text);
-  line += text;
-  line.append(length < width ? width - length + 1 : 1, ' ');
-}
+// The width of a cell in one of Apache's tables: String.length() under Apache's script names, and otherwise the columns
+// that it takes on a terminal.
+size_t cell_width(std::string_view text);
+// Returns `text` left-aligned in `width` columns, like "%-20s".
+std::string padded_cell(std::string_view text, size_t width);
+// Appends the padded cell and a space.
+void put_cell(std::string& line, std::string_view text, size_t width);
 
 // Like ToolsUtils.prettyPrintTable(): each cell is padded to the width of its column and followed by a tab.
 void put_java_table(Output& out, const std::vector<std::string>& headers,

@@ -134,8 +134,7 @@ void print_tokens(Tool& tool, const std::vector<admin::DelegationToken>& tokens)
     static constexpr size_t kWidths[] = {15, 30, 15, 15, 25, 15, 15, 15};
     std::string line;
     for (size_t i = 0; i < cells.size(); ++i) {
-      line += (i == 0 ? "\n" : " ") + cells[i];
-      if (cells[i].size() < kWidths[i]) line.append(kWidths[i] - cells[i].size(), ' ');
+      line += (i == 0 ? "\n" : " ") + padded_cell(cells[i], kWidths[i]);
     }
     tool.out.line(line);
   };

@@ -147,12 +147,13 @@ std::expected<int, ToolError> show_endpoints(Tool& tool) {
   size_t host_width = 0, rack_width = 0;
   for (const auto& e : endpoints) {
     host_width = std::max(host_width, e.host.size());
-    rack_width = std::max(rack_width, e.rack ? e.rack->size() : 0);
+    rack_width = std::max(rack_width, e.rack ? cell_width(*e.rack) : 0);
   }
   if (rack_width == 0) rack_width = 10;
   const auto line = [&](auto id, const std::string& host, auto port, const std::string& rack, const char* state,
                         const char* type) {
-    std::string text = fmt::format("{:<10} {:<{}} {:<10} {:<{}} ", id, host, host_width, port, rack, rack_width);
+    std::string text =
+        fmt::format("{:<10} {:<{}} {:<10} {} ", id, host, host_width, port, padded_cell(rack, rack_width));
     if (!controllers) text += fmt::format("{:<10} ", state);
     tool.out.line(text + fmt::format("{:<15}", type));
   };

@@ -55,10 +55,10 @@ std::expected<std::vector<std::string>, ToolError> read_states(const std::string
 // Prints the table of --list with --type or --state.
 void print_group_table(Tool& tool, const auto& groups) {
   size_t width = 15;
-  for (const auto& g : groups) width = std::max(width, g.id.size());
+  for (const auto& g : groups) width = std::max(width, cell_width(g.id));
 
   const auto row = [&](const std::string& id, const std::string& type, const std::string& state) {
-    std::string line = fmt::format("{:<{}}", id, width + 10);
+    std::string line = padded_cell(id, width + 10);
     if (tool.options.has("type")) line += fmt::format(" {:<20}", type);
     if (tool.options.has("state")) line += fmt::format(" {:<20}", state);
     tool.out.line(line);

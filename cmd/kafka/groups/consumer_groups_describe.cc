@@ -47,19 +47,23 @@ void print_member_table(Output& out, const std::string& group, const std::vector
                         bool verbose) {
   size_t group_width = 15, id_width = 15, instance_width = 17, host_width = 15, client_width = 15;
   bool with_instance = false;
-  group_width = std::max(group_width, group.size());
+  group_width = std::max(group_width, cell_width(group));
   for (const auto& m : members) {
-    id_width = std::max(id_width, m.id.size());
-    instance_width = std::max(instance_width, m.instance_id.size());
+    id_width = std::max(id_width, cell_width(m.id));
+    instance_width = std::max(instance_width, cell_width(m.instance_id));
     host_width = std::max(host_width, m.host.size());
-    client_width = std::max(client_width, m.client_id.size());
+    client_width = std::max(client_width, cell_width(m.client_id));
     with_instance = with_instance || !m.instance_id.empty();
   }
   const auto row = [&](const std::string& name, const admin::GroupMember& m, const std::string& partitions,
                        const std::string& assignment) {
-    std::string line = fmt::format("{:<{}} {:<{}} ", name, group_width, m.id, id_width);
-    if (with_instance) line += fmt::format("{:<{}} ", m.instance_id, instance_width);
-    line += fmt::format("{:<{}} {:<{}} {:<15} ", m.host, host_width, m.client_id, client_width, partitions);
+    std::string line;
+    put_cell(line, name, group_width);
+    put_cell(line, m.id, id_width);
+    if (with_instance) put_cell(line, m.instance_id, instance_width);
+    put_cell(line, m.host, host_width);
+    put_cell(line, m.client_id, client_width);
+    put_cell(line, partitions, 15);
     out.line(line + (verbose ? assignment : ""));
   };
   out.put("\n");
@@ -73,7 +77,7 @@ void print_state(Output& out, const std::string& group, const admin::GroupDescri
       std::max<size_t>(25, coordinator.size());  // Apache's tool applies this width to the group column
   const auto row = [&](const auto& name, const auto& broker, const auto& assignor, const auto& state,
                        const auto& members) {
-    out.put(fmt::format("\n{:<{}} {:<25} {:<20} {:<15} {}", name, width, broker, assignor, state, members));
+    out.put(fmt::format("\n{} {:<25} {:<20} {:<15} {}", padded_cell(name, width), broker, assignor, state, members));
   };
   row("GROUP", "COORDINATOR (ID)", "ASSIGNMENT-STRATEGY", "STATE", "#MEMBERS");
   row(group, coordinator, d.assignor, d.state, d.members.size());

@@ -69,7 +69,7 @@ std::expected<int, ToolError> list_all_groups(Tool& tool) {
     return tool.print_results(kColumns, *groups);
   }
   size_t width = 20;
-  for (const auto& g : *groups) width = std::max({width, utf16_length(g.id), utf16_length(g.protocol)});
+  for (const auto& g : *groups) width = std::max({width, cell_width(g.id), cell_width(g.protocol)});
   std::string line;
   const auto row = [&](std::string_view id, std::string_view type, std::string_view protocol, bool title) {
     line.clear();

@@ -26,12 +26,12 @@ void print_offset_table(Output& out, const admin::GroupLag& g) {
   for (const admin::PartitionLag& p : g.partitions) {
     topic_width = std::max(topic_width, p.partition.topic.size());
     if (!p.member) continue;
-    id_width = std::max(id_width, g.description.members[*p.member].id.size());
+    id_width = std::max(id_width, cell_width(g.description.members[*p.member].id));
     host_width = std::max(host_width, g.description.members[*p.member].host.size());
   }
   const auto leading_cells = [&](std::string_view group, std::string_view topic) {
     std::string cells;
-    put_cell(cells, group, std::max(kOffsetColumn, g.group.size()));
+    put_cell(cells, group, std::max(kOffsetColumn, cell_width(g.group)));
     put_cell(cells, topic, topic_width);
     return cells;
   };
