@@ -15,7 +15,7 @@ release="$build rpm dpkg-dev file make libkeyutils-dev libjemalloc-dev"
 # No package of this list may depend on Java or enable a service. zookeeper-bin has only the C client.
 test="$build doctest-dev kcat zookeeper-bin
 librdkafka-dev libzookeeper-mt-dev openssl netcat-openbsd procps time zsh fish iproute2 util-linux tzdata curl
-mount xz-utils spin krb5-user libverto-dev libsasl2-modules-gssapi-mit faketime strace"
+mount xz-utils spin krb5-user libverto-dev libsasl2-modules-gssapi-mit faketime strace openssh-client"
 # These would start a KDC at every boot, and so they are only unpacked. krb5-user and libverto-dev bring their libraries.
 kdc="krb5-kdc krb5-admin-server" kdc_directory=build/krb5-kdc
 interop="$test e2fsprogs default-jdk-headless"
@@ -36,7 +36,7 @@ case $task in
   ui) wanted="$interop chromium fonts-inter fonts-jetbrains-mono fonts-noto-cjk" ;;
   clang) wanted="$test libjemalloc-dev clang-22 lld-22 clang-tidy-22 libclang-rt-22-dev llvm-22" ;;
   systemd) wanted="$test $release systemd adduser lintian" ;;
-  deploy) wanted="$interop python3 systemd openssh-client openssh-server sudo nftables libkeyutils-dev libjemalloc-dev" ;;  # the archives quote their licenses
+  deploy) wanted="$interop python3 systemd openssh-server sudo nftables libkeyutils-dev libjemalloc-dev" ;;  # the archives quote their licenses
   kubernetes) wanted="$test $image podman crun netavark iptables conntrack containerd runc containernetworking-plugins" ;;
   image) wanted=$image ;;
   containers) wanted="$interop $image podman crun netavark aardvark-dns iptables docker-compose docker.io" ;;

@@ -89,6 +89,12 @@ Program ssh_program(const SshSpec& ssh, Prompts prompts) {
   add_option("ServerAliveInterval=10");
   add_option("ServerAliveCountMax=3");
   add_option("ClearAllForwardings=yes");
+  // ssh_config may set up an interactive login or a tunnel. OpenSSH before 8.7 does not know all of these options. The
+  // pattern replaces that of ssh_config, so it must match whatever that one does.
+  for (const char* option : {"IgnoreUnknown=*", "RemoteCommand=none", "PermitLocalCommand=no", "SessionType=default",
+                             "StdinNull=no", "ForkAfterAuthentication=no"}) {
+    add_option(option);
+  }
   if (prompts == Prompts::kForbidden) {
     add_option("BatchMode=yes");
     add_option("ConnectTimeout=15");
@@ -173,7 +179,7 @@ std::string login_remedy(const SshSpec& spec, LoginProblem problem) {
     case LoginProblem::kOther:
       break;
   }
-  return fmt::format("check that `{} true` works", command);
+  return fmt::format("check that `{}` logs in", command);
 }
 
 bool can_prompt() {
