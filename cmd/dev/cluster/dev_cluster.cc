@@ -8,6 +8,7 @@
 
 #include "cmd/dev/cluster/dev_broker.h"
 #include "cmd/dev/cluster/dev_zookeeper.h"
+#include "cmd/dev/cluster/file_descriptors.h"
 #include "cmd/dev/suggest_dev.h"
 #include "cmd/server/kafka/session_file.h"
 #include "core/base/backoff.h"
@@ -86,6 +87,7 @@ DevCluster::DevCluster(DevOptions options) : options_(std::move(options)) {
 Fallible<std::unique_ptr<DevCluster>> DevCluster::start(DevOptions options) {
   std::unique_ptr<DevCluster> cluster(new DevCluster(std::move(options)));
   KZ_TRY(cluster->lock_, prepare_directory(cluster->options_));
+  KZ_RETURN_IF_ERROR(plan_file_descriptors(cluster->options_));
   KZ_RETURN_IF_ERROR(cluster->add_members());
   KZ_RETURN_IF_ERROR(cluster->start_all());
   return cluster;
@@ -151,6 +153,7 @@ Fallible<void> DevCluster::start_all() {
 }
 
 Fallible<void> DevCluster::start(Member& member) {
+  KZ_RETURN_IF_ERROR(check_file_descriptors_for_start(options_));
   member.host.forget_reactors();
   std::unique_ptr<DevZooKeeper> zookeeper;
   std::unique_ptr<DevBroker> broker;
