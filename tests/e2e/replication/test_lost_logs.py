@@ -251,3 +251,16 @@ def test_unclean_elections_need_no_command(start):
     broker.start()
     assert end_offset(cluster) == 0
     assert "whose logs it has lost (first: t-0)" in broker.process.output()
+
+
+def test_a_topic_that_was_deleted_meanwhile_is_no_lost_log(kz, start_dev):
+    cluster = start_dev(brokers=3, config={"zookeeper.session.timeout.ms": 40000})
+    cluster.kill(2, keep_session=True)  # so it joins the ISR of a topic that it never hears of
+    zookeeper = ["--zookeeper", cluster.zookeeper, "--topic", "short-lived"]
+    kzlib.run(kz, "topics", "--create", *zookeeper, "--replica-assignment", "2:1:0", check=0)
+    kzlib.wait_for("its creation", lambda: "short-lived" in cluster.run("topics", "list"))
+    kzlib.run(kz, "topics", "--delete", *zookeeper, check=0)
+    kzlib.wait_for("the deletion", lambda: "Deletion of topic short-lived (re)started" in cluster.log())
+    cluster.start(2)
+    kzlib.wait_for("its end", lambda: "Deletion of topic short-lived successfully completed" in cluster.log())
+    assert not re.search("has lost|were not found", cluster.log())
