@@ -13,6 +13,7 @@
 #include "cmd/kafka/common/time_argument.h"
 #include "cmd/kafka/records/consume_group.h"
 #include "cmd/kafka/records/record_printer.h"
+#include "cmd/kafka_client/client_keys.h"
 #include "cmd/kafka_client/grant_hint.h"
 #include "cmd/process/end_signal.h"
 #include "cmd/process/logging.h"
@@ -425,6 +426,16 @@ Done scan_and_print(Tool& tool, const ConsumeSettings& plan, ContentDecoder& dec
   return {};
 }
 
+// Only a member of a group is a consumer in the sense of the client's properties.
+void warn_of_consumer_properties(const ClientConfig& config) {
+  std::string unused;
+  for (const ClientKey& known : client_keys()) {
+    if (!known.of(ClientKind::kAdmin) && config.has(std::string(known.key.name)))
+      append_separated(unused, ", ", known.key.name);
+  }
+  if (!unused.empty()) hint("without --group, these properties have no effect: " + unused);
+}
+
 int run_consume(const Invocation& invocation, const Parsed& parsed) {
   const auto plan = plan_consume(parsed);
   if (!plan) return report_usage_error(invocation, plan.error());
@@ -436,6 +447,7 @@ int run_consume(const Invocation& invocation, const Parsed& parsed) {
     KZ_TRY(ContentDecoder decoder,
            ContentDecoder::open(tool, plan->topics.front(), plan->content, printer.shows_decoded()));
     LeftOut left_out;
+    if (!parsed.has("group")) warn_of_consumer_properties(tool.session.config());
     Done done = parsed.has("group")
                     ? consume_in_group(tool, plan->topics, plan->scan, plan->limit, decoder, printer, left_out)
                     : scan_and_print(tool, *plan, decoder, printer, left_out);

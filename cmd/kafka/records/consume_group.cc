@@ -90,7 +90,7 @@ Done consume_in_group(Tool& tool, const std::vector<std::string>& topics, const 
     consumer.subscribe({topics.begin(), topics.end()});
   };
   RecordSource source(connector_options(config), std::move(setup->kafka), setup->consumer, subscribe);
-  client::RecordReader reader(true, admin::kUncompressedBatchBytesMax);
+  client::RecordReader reader(config.boolean("check.crcs"), admin::kUncompressedBatchBytesMax);
   const auto print_chunk = [&](client::FetchedChunk& chunk) -> Done {
     if (!follow) chunk.next = std::min(chunk.next, ends[chunk.tp]);
     Done printed;

@@ -107,6 +107,14 @@ def test_an_encoding_of_a_deserializer_is_not_ignored_in_silence(dev, topic):
         assert ("has no effect" in done.stderr) == warned
 
 
+def test_consume_names_the_properties_that_need_a_group(dev, topic, tmp_path):
+    dev.create_topic(topic)
+    (tmp_path / "client").write_text("client.id=me\nclient.rack=a\n")
+    read = ["consume", topic, "--command-config", tmp_path / "client"]
+    assert dev.tool(*read, check=0).stderr == "hint: without --group, these properties have no effect: client.rack\n"
+    assert dev.tool(*read, "--group", topic, check=0).stderr == ""
+
+
 def test_mirror_maker_copies_no_aborted_record(kz, start_dev, tmp_path):
     source, target = start_dev(topics={"t": 1}), start_dev(topics={"t": 1})
     writer = transactions.producer(source.bootstrap_servers, "writer")
