@@ -4,6 +4,7 @@
 
 #include "cmd/dev/dev_admin.h"
 #include "cmd/dev/dev_verbs.h"
+#include "cmd/environment/config_file.h"
 #include "cmd/environment/config_providers.h"
 #include "core/text/text.h"
 #include "storage/fs.h"
@@ -29,9 +30,8 @@ Fallible<config::ServerProperties> read_config(const std::string& file, const st
   config::ServerProperties properties;
   if (!file.empty()) {
     KZ_TRY(const auto text, with_context(storage::posix_fs().read_file(file), file));
-    const auto parsed = parse_properties(text);
-    if (!parsed) return failure(file + ":" + std::to_string(parsed.error().detail) + ": malformed \\uxxxx escape");
-    properties.add(file, *parsed);
+    KZ_TRY(const auto parsed, decode_config_file(file, text));
+    properties.add(file, parsed);
     KZ_RETURN_IF_ERROR(with_context(resolve_variables(properties.values), file));
   }
 

@@ -23,12 +23,11 @@ namespace {
 
 constexpr const char* kTokenUrlKey = "sasl.oauthbearer.token.endpoint.url";
 
-// A pipe is empty from the second read on, and so is a file that is being rewritten. Its last token then applies.
+// A file that is being rewritten is empty for a moment. Its last token then applies.
 Fallible<std::string> token_in_file(const std::string& path) {
-  constexpr std::string_view kTokenFileMark = "\xEF\xBB\xBF";
   static auto& last_tokens = *new Guarded<std::map<std::string, std::string>>;  // a FileJob may outlive main()
   KZ_TRY(const auto text, with_context(storage::posix_fs().read_file(path), path));
-  std::string token(trim(std::string_view(text).substr(text.starts_with(kTokenFileMark) ? kTokenFileMark.size() : 0)));
+  std::string token(trim(text));
   if (token.empty()) token = last_tokens.with([&](auto& tokens) { return tokens[path]; });
   KZ_RETURN_IF_ERROR(with_context(check_token_text(token), path));
   last_tokens.with([&](auto& tokens) { tokens[path] = token; });

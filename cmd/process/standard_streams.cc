@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "cmd/process/end_signal.h"
+#include "core/text/byte_order_mark.h"
 #include "core/text/escape.h"
 
 namespace kz::cmd {
@@ -68,8 +69,7 @@ class InputLines {
       unread_.remove_prefix(1);
       break;
     }
-    constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
-    if (++count_ == 1 && line.starts_with(kByteOrderMark)) line.erase(0, kByteOrderMark.size());
+    if (++count_ == 1) line = std::string(without_byte_order_mark(line));
     return line;
   }
 

@@ -8,10 +8,7 @@
 #include "cmd/process/user_logger.h"
 #include "cmd/process/wall_clock.h"
 #include "core/base/error_text.h"
-#include "core/record_schema/avro.h"
-#include "core/record_schema/exact_json.h"
-#include "core/record_schema/json_schema.h"
-#include "core/record_schema/protobuf.h"
+#include "core/record_schema/schema_file.h"
 #include "core/text/escape.h"
 #include "core/text/number.h"
 #include "storage/fs.h"
@@ -35,18 +32,10 @@ std::optional<std::string> read_proto_import(const std::string& file, const std:
 }
 
 Fallible<std::unique_ptr<schema::Codec>> compile_schema_file(const std::string& path) {
-  if (!path.ends_with(".avsc") && !path.ends_with(".proto") && !path.ends_with(".json")) {
-    return failure("expected a file that ends in .avsc, .proto or .json");
-  }
   const auto text = storage::posix_fs().read_file(path);
   if (!text) return failure(error_text(text.error()));
-  if (path.ends_with(".avsc")) return schema::compile_avro(*text);
-  if (path.ends_with(".proto")) {
-    return schema::compile_protobuf(*text, [&](const std::string& name) { return read_proto_import(path, name); });
-  }
-  // As a JSON Schema, an Avro record would reject every value.
-  const auto avro = schema::Json::parse(*text);
-  return avro && avro->text_of("type") == "record" ? schema::compile_avro(*text) : schema::compile_json_schema(*text);
+  return schema::compile_schema_file(path, *text,
+                                     [&](const std::string& name) { return read_proto_import(path, name); });
 }
 
 schema::RecordPart record_part(const admin::Record& record, const std::optional<std::string>& data,

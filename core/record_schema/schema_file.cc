@@ -5,7 +5,6 @@
 #include "core/record_schema/exact_json.h"
 #include "core/record_schema/guarded_codec.h"
 #include "core/record_schema/json_schema.h"
-#include "core/text/byte_order_mark.h"
 #include "core/text/text.h"
 
 namespace kz::schema {
@@ -13,8 +12,7 @@ namespace kz::schema {
 Fallible<std::unique_ptr<Codec>> compile_schema_file(std::string_view path, std::string_view text,
                                                      const ImportReader& read_import) {
   KZ_RETURN_IF_ERROR(check_schema_bytes(text.size()));
-  if (has_utf16_mark(text)) return failure(kUtf16Error);
-  if (trim(without_byte_order_mark(text)).empty()) return failure("the file is empty");
+  if (trim(text).empty()) return failure("the file is empty");
   if (path.ends_with(".avsc")) return compile_avro(text);
   if (path.ends_with(".proto")) return compile_protobuf(text, read_import);
   const auto json = Json::parse_schema(text);

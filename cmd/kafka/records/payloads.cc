@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "core/base/error_text.h"
-#include "core/text/byte_order_mark.h"
 #include "core/text/java_regex.h"
 #include "core/text/utf8.h"
 #include "storage/fs.h"
@@ -33,19 +32,18 @@ std::expected<Payloads, ToolError> Payloads::of_file(const std::string& path, co
   const auto invalid = [](std::string message, std::string hint_text) {
     return std::unexpected(ToolError("java.lang.IllegalArgumentException", std::move(message), std::move(hint_text)));
   };
-  auto text = storage::posix_fs().read_file(path);
+  auto text = storage::posix_fs().read_file(path, kBytesMax);
   if (!text || text->empty()) {
     return invalid("File does not exist or empty file provided.",
                    path + (text ? " is empty" : " cannot be read: " + error_text(text.error())) +
                        "; --payload-file takes a text file with one record per line");
   }
-  if (has_utf16_mark(*text)) return invalid(path + ": " + kUtf16Error, "");
   const auto regex = JavaRegex::compile(delimiter);
   if (!regex) return invalid(delimiter + ": " + regex.error().text(), "--payload-delimiter is a regular expression");
   std::string repaired;
   if (repair_utf8(*text, repaired)) *text = std::move(repaired);
   Payloads p(seed);
-  for (const std::string_view line : regex->split(without_byte_order_mark(*text))) p.lines_.emplace_back(line);
+  for (const std::string_view line : regex->split(*text)) p.lines_.emplace_back(line);
   if (p.lines_.empty()) return invalid("bound must be positive", "the file contains only delimiters");
   return p;
 }

@@ -137,7 +137,7 @@ int save(LogCopy& copy, const std::string& path, const std::string& original) {
 // Whether the file ends inside the entry at `position`, as opposed to the entry having a wrong end marker. Apache's
 // reader treats the first case as the end of the log and the second as an error.
 bool ends_inside(const std::string& path, int64_t position) {
-  const auto text = storage::posix_fs().read_file(path);
+  const auto text = storage::posix_fs().read_data_file(path);
   if (!text || text->size() < static_cast<size_t>(position) + 12) return true;
   uint32_t length = 0;
   for (size_t i = 8; i < 12; ++i)

@@ -1,4 +1,5 @@
 #include "cmd/zookeeper/shell/zk_cli.h"
+#include "cmd/environment/config_file.h"
 #include "cmd/tool/command_context.h"
 #include "cmd/tool/tool_options.h"
 
@@ -47,14 +48,16 @@ struct CliOptions {
 int read_client_configuration(const std::string& file, ZkProperties& properties) {
   const auto text = storage::posix_fs().read_file(file);
   if (!text) {
+    if (text.error().code != Errc::kNotFound) hint(file + ": " + read_error_text(text.error()));
     fmt::print(stderr,
                "org.apache.zookeeper.server.quorum.QuorumPeerConfig$ConfigException: Error processing {}\nCaused by: "
                "java.lang.IllegalArgumentException: {} file is missing\n",
                file, file);
     return kBadConfigurationStatus;
   }
-  const auto parsed = parse_properties(*text);
+  const auto parsed = decode_config_file(file, *text);
   if (!parsed) {
+    hint(parsed.error().text());
     fmt::print(stderr, "org.apache.zookeeper.server.quorum.QuorumPeerConfig$ConfigException: Error processing {}\n",
                file);
     return kBadConfigurationStatus;

@@ -3,6 +3,7 @@
 // SyncCommand, VersionCommand, WhoAmICommand @ release-3.8.0.
 #include <cctype>
 
+#include "cmd/environment/config_file.h"
 #include "cmd/process/release.h"
 #include "cmd/zk_client/zk_cli_text.h"
 #include "cmd/zookeeper/shell/zk_cli_commands.h"
@@ -50,7 +51,7 @@ std::string client_config(std::string_view text) {
 std::expected<std::string, CliError> members_of(const std::string& file) {
   const auto wrong = [&](const std::string& why) { return cli_error("Error processing " + file + why); };
   const auto text = storage::posix_fs().read_file(file);
-  if (!text) return wrong(file + " (No such file or directory)");
+  if (!text) return wrong(file + " (" + read_error_text(text.error()) + ")");
   const auto config = zk::parse_quorum_config(*text);
   if (!config) return wrong(config.error().text());
   // Same checks as QuorumPeerConfig.parseDynamicConfig with the default standaloneEnabled.
