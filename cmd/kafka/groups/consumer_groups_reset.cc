@@ -217,7 +217,7 @@ void print_reset_rows(Output& out, Format format, const admin::GroupResets& plan
 
 void print_classic_plan(Tool& tool, const ResetPlan& plan) {
   const auto row = [&](const auto& group, const auto& topic, const auto& partition, const auto& offset) {
-    tool.out.line(fmt::format("{:<30} {:<30} {:<10} {:<15}", group, topic, partition, offset));
+    tool.out.line(fmt::format("{} {:<30} {:<10} {:<15}", padded_cell(group, 30), topic, partition, offset));
   };
   if (plan.empty()) return;
   tool.out.put("\n");
