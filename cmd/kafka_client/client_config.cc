@@ -207,9 +207,12 @@ std::expected<void, ToolError> ClientConfig::check() const {
         config_exception(std::string(java) + "=" + text(java) + ": Java classes cannot be loaded by kz",
                          "remove this key from the client configuration"));
   }
-  if (const auto secured = tls(); !secured) return std::unexpected(config_exception(secured.error().text()));
+  const auto secured = tls();
+  if (!secured) return std::unexpected(config_exception(secured.error().text()));
+  checked_tls_ = *secured;
   const auto account = sasl();
   if (!account) return std::unexpected(config_exception(account.error().text()));
+  checked_account_ = *account;
   if (text("security.protocol") == "PLAINTEXT") hint_target().principal = "User:ANONYMOUS";
   if (*account) {
     const auto& login = (*account)->login.options;
@@ -232,6 +235,11 @@ Fallible<net::TlsConfig> ClientConfig::tls() const {
   if (!settings) return std::unexpected(settings.error());
   KZ_TRY(auto context, net::TlsContext::make(*settings, net::TlsSide::kClient));
   return net::TlsConfig{std::move(context)};
+}
+
+net::TlsConfig ClientConfig::checked_tls() const {
+  const auto current = tls();
+  return current ? *current : checked_tls_.value();
 }
 
 // Translates the login of a file for kcat or another client that uses librdkafka.
@@ -363,8 +371,8 @@ client::KafkaClientConfig ClientConfig::client_config(std::vector<HostPort> boot
   c.apache_messages = wait_policy().apache_messages;
   c.warn_unreachable = c.apache_messages || !wait_policy().reports;  // otherwise a hint says more
   c.warn_bootstrap = c.warn_unreachable && kind_ != ClientKind::kAdmin;
-  if (auto account = sasl(); account && *account)
-    c.login = client::sasl_login(std::move(**account), server::random_bytes);
+  if (auto account = sasl().value_or(checked_account_))
+    c.login = client::sasl_login(std::move(*account), server::random_bytes);
   return c;
 }
 

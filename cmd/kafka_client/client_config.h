@@ -66,6 +66,8 @@ class ClientConfig {
   std::expected<std::vector<HostPort>, ToolError> bootstrap() const;
   // The TLS context for security.protocol=SSL or SASL_SSL; an empty (plaintext) configuration otherwise.
   Fallible<net::TlsConfig> tls() const;
+  // Like tls(), but if the files have become unreadable since check(), it returns the context from then.
+  net::TlsConfig checked_tls() const;
   // The settings that all three client kinds share.
   client::KafkaClientConfig client_config(std::vector<HostPort> bootstrap) const;
 
@@ -83,6 +85,9 @@ class ClientConfig {
   std::map<std::string, std::string> replaced_;  // values that set() has overridden, for a warning
   std::set<std::string> defaulted_;
   Fallible<void> resolved_;
+  // What check() has loaded. A client must never connect without them.
+  mutable std::optional<net::TlsConfig> checked_tls_;
+  mutable std::optional<client::SaslAccount> checked_account_;
 };
 
 }  // namespace kz::cmd

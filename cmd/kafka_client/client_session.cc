@@ -23,7 +23,7 @@ net::ConnectorOptions connector_options(const ClientConfig& config) {
   // The kernel's auto-tuning beats Java's default buffer sizes, so a size is set only if the user configured it.
   if (config.has("send.buffer.bytes")) o.send_buffer_bytes = config.number32("send.buffer.bytes");
   if (config.has("receive.buffer.bytes")) o.receive_buffer_bytes = config.number32("receive.buffer.bytes");
-  if (auto tls = config.tls()) o.tls = std::move(*tls);  // check() has reported any error
+  o.tls = config.checked_tls();
   return o;
 }
 

@@ -10,6 +10,8 @@
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
+#include <filesystem>
+#include <map>
 
 #include "core/base/assert_may_block.h"
 #include "core/base/failure.h"
@@ -40,7 +42,7 @@ constexpr const char* kDefaultCiphers =
 // OpenSSL's default TLS 1.3 suites, with the fastest first.
 constexpr const char* kDefaultSuites = "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256";
 
-Fallible<std::string> read_file(const std::string& path) {
+Fallible<std::string> read_store_bytes(const std::string& path) {
   assert_may_block(path);
   const FileDescriptor file(
       ::open(path.c_str(), O_RDONLY | O_CLOEXEC | (UntrustedFiles::in_effect() ? O_NONBLOCK | O_NOCTTY : 0)));
@@ -52,7 +54,18 @@ Fallible<std::string> read_file(const std::string& path) {
   if (n < 0) return failure(std::strerror(errno));
   if (out.size() > kStoreMax)
     return failure(fmt::format("the file is larger than the limit of {} MiB", kStoreMax >> 20));
-  return std::string(without_byte_order_mark(out));  // of a PEM or password file; no binary store starts with one
+  // These are for a PEM or password file. No binary store starts with a mark.
+  if (has_utf16_mark(out)) return failure(kUtf16Error);
+  return std::string(without_byte_order_mark(out));
+}
+
+// A command loads a store for each of its clients, but a pipe yields it only once.
+Fallible<std::string> read_file(const std::string& path) {
+  assert_may_block(path);
+  std::error_code ignored;
+  if (UntrustedFiles::in_effect() || !std::filesystem::is_fifo(path, ignored)) return read_store_bytes(path);
+  static Guarded<std::map<std::string, Fallible<std::string>>> pipes;
+  return pipes.with([&](auto& all) { return all.contains(path) ? all.at(path) : all[path] = read_store_bytes(path); });
 }
 
 Guarded<tls::JvmDefaults>& jvm_defaults() {
