@@ -8,6 +8,7 @@
 
 #include "cmd/checks/machine.h"
 #include "cmd/cli/config_toml.h"
+#include "cmd/dev/cluster/file_descriptors.h"
 #include "cmd/dev/dev_admin.h"
 #include "cmd/dev/dev_command_line.h"
 #include "cmd/dev/dev_console.h"
@@ -172,6 +173,8 @@ int run_dev(const Invocation& invocation, const Parsed& parsed) {
   };
   options.give_up = [&stopping] { return stopping || stop_requested(); };
 
+  if (const auto enough = dev::check_file_descriptor_limit(options); !enough)
+    return print_dev_error(enough.error().text());
   hold_stop_signals();
   std::optional<dev::EphemeralDirectory> temporary;  // outlives the servers
   if (options.ephemeral) {

@@ -87,7 +87,7 @@ DevCluster::DevCluster(DevOptions options) : options_(std::move(options)) {
 Fallible<std::unique_ptr<DevCluster>> DevCluster::start(DevOptions options) {
   std::unique_ptr<DevCluster> cluster(new DevCluster(std::move(options)));
   KZ_TRY(cluster->lock_, prepare_directory(cluster->options_));
-  KZ_RETURN_IF_ERROR(plan_file_descriptors(cluster->options_));
+  fit_file_cache(cluster->options_);
   KZ_RETURN_IF_ERROR(cluster->add_members());
   KZ_RETURN_IF_ERROR(cluster->start_all());
   return cluster;

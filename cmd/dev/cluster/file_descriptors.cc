@@ -14,7 +14,7 @@ namespace kz::dev {
 namespace {
 
 constexpr int64_t kDescriptorsPerReactor = 3;  // epoll, eventfd and timerfd
-constexpr int64_t kDescriptorsOfFrontends = 24, kDescriptorsForClients = 32, kCachedFilesMin = 32;
+constexpr int64_t kDescriptorsOfFrontends = 8, kDescriptorsForClients = 16, kCachedFilesMin = 16;
 
 int64_t positive_setting(const DevOptions& options, const char* key, int32_t fallback) {
   const auto given = options.config.values.find(key);  // the broker reports an invalid value
@@ -36,27 +36,31 @@ int64_t descriptors_in_use() {
   return open.error().detail == EMFILE ? file_descriptor_budget().limit() : 0;
 }
 
-}  // namespace
-
-Fallible<void> plan_file_descriptors(const DevOptions& options) {
-  const FileDescriptorBudget& budget = file_descriptor_budget();
+int64_t descriptors_without_files(const DevOptions& options) {
   const int64_t brokers = options.brokers, zookeepers = options.zookeepers;
   // Each broker may follow every other one, and a client may connect to all of them.
   const int64_t replication = 2 * brokers * (brokers - 1) * positive_setting(options, "num.replica.fetchers", 1);
   const int64_t servers = brokers * descriptors_of_broker(options) + replication + zookeepers * (12 + 2 * zookeepers);
-  const int64_t without_files =
-      descriptors_in_use() + servers + kDescriptorsOfFrontends + kDescriptorsForClients + 4 * brokers;
-  const int64_t for_files = budget.for_clients() - without_files;
-  if (for_files < kCachedFilesMin) {
-    // Listeners accept up to 7/8 of the limit, and the reserve for files grows with it.
-    const int64_t needed = (without_files + kCachedFilesMin + 32) * 8 / 7 + 1;
-    return failure(fmt::format("--brokers {} and --zookeepers {} need {} file descriptors, but the limit is {}",
-                               brokers, zookeepers, needed, budget.limit()),
-                   "raise it with `ulimit -n`, or start fewer servers");
-  }
+  return descriptors_in_use() + servers + kDescriptorsOfFrontends + kDescriptorsForClients + 4 * brokers;
+}
+
+}  // namespace
+
+Fallible<void> check_file_descriptor_limit(const DevOptions& options) {
+  const FileDescriptorBudget& budget = file_descriptor_budget();
+  const int64_t wanted = descriptors_without_files(options) + kCachedFilesMin;
+  if (wanted <= budget.for_clients()) return {};
+  // Listeners accept up to 7/8 of the limit, and the reserve for files grows with it.
+  const int64_t needed = (wanted + 32) * 8 / 7 + 1;
+  return failure(fmt::format("--brokers {} and --zookeepers {} need {} file descriptors, but the limit is {}",
+                             options.brokers, options.zookeepers, needed, budget.limit()),
+                 "raise it with `ulimit -n`, or start fewer servers");
+}
+
+void fit_file_cache(const DevOptions& options) {
+  const int64_t left = file_descriptor_budget().for_clients() - descriptors_without_files(options);
   storage::OpenFiles& files = storage::posix_fs().open_files();
-  files.set_limit(std::min(files.limit(), static_cast<size_t>(for_files)));
-  return {};
+  files.set_limit(std::min(files.limit(), static_cast<size_t>(std::max(left, kCachedFilesMin))));
 }
 
 Fallible<void> check_file_descriptors_for_start(const DevOptions& options) {

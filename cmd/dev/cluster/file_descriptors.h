@@ -5,9 +5,11 @@
 
 namespace kz::dev {
 
-// Fails if the servers would leave too few file descriptors for clients and log files. Otherwise it shrinks the cache
-// of open files as far as they need. Call it after prepare_directory(), which sizes that cache.
-Fallible<void> plan_file_descriptors(const DevOptions& options);
+// Fails if the servers would leave too few file descriptors for clients and log files. It changes nothing.
+Fallible<void> check_file_descriptor_limit(const DevOptions& options);
+// Shrinks the cache of open files as far as the servers need. Call it after prepare_directory(), which sizes that
+// cache.
+void fit_file_cache(const DevOptions& options);
 
 // Fails if too few file descriptors are free to start a server now. A reactor cannot report that itself.
 Fallible<void> check_file_descriptors_for_start(const DevOptions& options);

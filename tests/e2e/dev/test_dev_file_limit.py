@@ -24,7 +24,7 @@ def test_the_limit_that_the_refusal_names_is_enough(kz, tmp_path, brokers):
         "raise it with `ulimit -n`, or start fewer servers\n",
         refused.stderr,
     )[1]
-    assert refused.stdout == ""
+    assert refused.stdout == "" and not (tmp_path / "data").exists()
 
     process = kzlib.Process(dev_command(kz, tmp_path, needed, brokers), tmp_path / "dev.log")
     try:
