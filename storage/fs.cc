@@ -27,7 +27,7 @@ std::unexpected<Error> larger_than(size_t bytes_max) {
   return fail(Errc::kTooLarge, "read_file", static_cast<int64_t>(bytes_max));
 }
 
-Result<std::string> read_stream(File& file, size_t bytes_max) {
+Result<std::string> read_stream(File& file, size_t bytes_max) try {
   constexpr size_t kChunkBytes = size_t{64} << 10;
   std::string text, chunk(kChunkBytes, '\0');
   for (size_t got = kChunkBytes; got == kChunkBytes;) {
@@ -36,6 +36,8 @@ Result<std::string> read_stream(File& file, size_t bytes_max) {
     text.append(chunk, 0, got);
   }
   return text;
+} catch (const std::bad_alloc&) {
+  return fail(Errc::kIo, "read", ENOMEM);
 }
 
 Result<std::string> read_whole(FileSystem& fs, const std::string& path, size_t bytes_max) {

@@ -10,6 +10,7 @@
 #include "core/broker/zk/registration.h"
 #include "core/config/internal_replication.h"
 #include "core/text/join.h"
+#include "core/text/property_escape.h"
 #include "storage/kafka/set_aside.h"
 
 namespace kz::cmd {
@@ -60,8 +61,9 @@ void check_chroot(const BrokerFileFacts& facts, Findings& out) {
   const std::string& own = facts.stored.cluster_id;
   if (!own.empty() && own != here.id) {
     if (const auto found = std::ranges::find(others, own, &ZkCluster::id); found != others.end()) {
-      out.push_back(Finding::problem("wrong_chroot", facts.file,
-                                     {{"chroot", here.chroot}, {"other_chroot", found->chroot}, {"servers", servers}}));
+      out.push_back(Finding::problem(
+          "wrong_chroot", facts.file,
+          {{"chroot", here.chroot}, {"other_chroot", escape_property(found->chroot, false)}, {"servers", servers}}));
     } else if (here.id.empty()) {
       out.push_back(Finding::problem("zookeeper_lacks_cluster", facts.file,
                                      {{"cluster", own}, {"remedy", storage::kOtherClusterRemedy}}));
@@ -70,7 +72,7 @@ void check_chroot(const BrokerFileFacts& facts, Findings& out) {
     out.push_back(Finding::warning("other_cluster_nearby", facts.file,
                                    {{"cluster", here.id},
                                     {"chroot", here.chroot},
-                                    {"other_chroot", others.front().chroot},
+                                    {"other_chroot", escape_property(others.front().chroot, false)},
                                     {"servers", servers},
                                     {"has_data", !own.empty()}}));
   }

@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <cstring>
 
+#include "cmd/environment/config_file.h"
 #include "cmd/server_setup/zk_script_env.h"
 #include "cmd/server_setup/zoo_config_file.h"
 #include "cmd/zookeeper/zk_server.h"
@@ -55,6 +56,10 @@ int initialize(const InitializeRequest& o) {
   }
   if (const std::string directories = commented_directories(o.config, *text); !directories.empty()) {
     fmt::print(stderr, "{}\n", directories);
+    return 1;
+  }
+  if (const auto decoded = decode_config_file(o.config, *text); !decoded) {
+    fmt::print(stderr, "{}\n", decoded.error());
     return 1;
   }
   const std::string data = config_value(*text, "dataDir");

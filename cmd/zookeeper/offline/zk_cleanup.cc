@@ -6,6 +6,7 @@
 #include <ctime>
 
 #include "cmd/cli/help.h"
+#include "cmd/environment/config_file.h"
 #include "cmd/server_setup/zk_script_env.h"
 #include "cmd/tool/run_command.h"
 #include "cmd/zookeeper/offline/zk_tools.h"
@@ -53,7 +54,11 @@ int run_cleanup(const Invocation& invocation, const Parsed&) {
     return 1;
   }
   bare.args.resize(config_given ? 2 : 0);
-  const std::string text = fs.read_file(zk_script_env(bare).config_file).value_or("");
+  const std::string file = zk_script_env(bare).config_file, text = fs.read_file(file).value_or("");
+  if (const auto decoded = decode_config_file(file, text); !decoded) {
+    fmt::print(stderr, "{}\n", decoded.error());
+    return 1;
+  }
   std::vector<std::string> args;
   for (const char* key : {"dataLogDir", "dataDir"}) {
     if (std::string directory = config_value(text, key); !directory.empty()) args.push_back(std::move(directory));

@@ -72,6 +72,16 @@ def test_log_directory(broker, tmp_path, existing, encoding, used):
     assert {p.parent.name for p in tmp_path.glob("*/meta.properties")} == {"é", used}
 
 
+def test_both_spellings_stop_a_forced_initialization(kz, tmp_path):
+    for name in "数据", as_java_reads("数据"):
+        (tmp_path / name / "version-2").mkdir(parents=True)
+        (tmp_path / name / "version-2" / "log.1").touch()
+    (tmp_path / "zoo.cfg").write_text(f"dataDir={tmp_path}/数据\n", "utf-8")
+    command = "zk-server-initialize", f"--configfile={tmp_path}/zoo.cfg", "--force"
+    assert "ISO-8859-1" in kzlib.run(kz, *command, check=1).stderr
+    assert len(list(tmp_path.glob("*/version-2/log.1"))) == 2
+
+
 def test_both_spellings_stop_the_broker_until_one_is_chosen(broker, tmp_path):
     for name in "数据", as_java_reads("数据"):
         (tmp_path / name).mkdir()
