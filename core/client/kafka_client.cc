@@ -53,6 +53,7 @@ KafkaClient::KafkaClient(KafkaClientConfig config, Connector& connector, Executo
       connections_(config_, connector, executor, rng) {
   for (size_t i = 0; i < config_.bootstrap.size(); ++i) connections_.set_address(bootstrap_id(i), config_.bootstrap[i]);
   connections_.set_ready_listener([this](BrokerId node) {
+    if (unverified_.contains(node)) verify_cluster(node);
     pump_metadata();
     if (ready_listener_) ready_listener_(node);
   });
@@ -76,11 +77,40 @@ BrokerId KafkaClient::pick_node() {
                       const ConnectionState state = connections_.state(id);
                       return state.failure && !(state.responded && state.stage == ConnectionLoss::Stage::kReady);
                     });
+  if (lost) bootstrap_again();
   for (size_t i = 0; i < config_.bootstrap.size(); ++i) {
-    if (lost) connections_.connect(bootstrap_id(i));
-    if (!known || connections_.ready(bootstrap_id(i))) ids.push_back(bootstrap_id(i));
+    if (!known || (connections_.ready(bootstrap_id(i)) && !unverified_.contains(bootstrap_id(i))))
+      ids.push_back(bootstrap_id(i));
   }
   return connections_.least_loaded(ids).value_or(kNoNode);
+}
+
+void KafkaClient::bootstrap_again() {
+  for (size_t i = 0; i < config_.bootstrap.size(); ++i) {
+    const auto is_same = [&](const auto& node) {
+      return HostPort{node.second.host, node.second.port} == config_.bootstrap[i];
+    };
+    if (connections_.ready(bootstrap_id(i)) || std::ranges::any_of(cluster_.nodes, is_same)) continue;
+    unverified_.insert(bootstrap_id(i));
+    connections_.connect(bootstrap_id(i));
+  }
+}
+
+void KafkaClient::verify_cluster(BrokerId node) {
+  const auto on_response = [this, node](Result<kafka::MetadataResponse> response, int16_t) {
+    const Cluster found = response ? cluster_from(*response) : Cluster();
+    if (!found.nodes.empty() && found.id == cluster_.id) {
+      unverified_.erase(node);
+      adopt(std::move(*response));
+      return pump_metadata();
+    }
+    if (!found.nodes.empty() && !std::exchange(other_cluster_logged_, true)) {
+      log_.error("The bootstrap server {} now belongs to another cluster; waiting for the brokers of the earlier one",
+                 connections_.state(node).address.text());
+    }
+    connections_.disconnect(node);
+  };
+  send<kafka::MetadataRequest, kafka::MetadataResponse>(node, {}, {.min_version = 2}, on_response);
 }
 
 void KafkaClient::update_addresses() {

@@ -97,6 +97,8 @@ class KafkaClient {
   void on_loss(const ConnectionLoss& loss);
   void update_addresses();
   void try_all_bootstrap_servers();
+  void bootstrap_again();
+  void verify_cluster(BrokerId node);
   bool no_broker_reachable();
   void request_metadata_now();  // skips the backoff; used when the topics change
   void pump_metadata();
@@ -113,6 +115,8 @@ class KafkaClient {
   Cluster cluster_;
   std::map<std::string, TopicInfo> before_errors_;  // the last good metadata of the topics that now have an error
   bool has_metadata_ = false;
+  std::set<BrokerId> unverified_;  // bootstrap servers that may belong to another cluster by now
+  bool other_cluster_logged_ = false;
   uint64_t updates_ = 0;
   std::set<std::string> topics_;
   bool all_topics_ = false;
