@@ -38,7 +38,9 @@ void IssuerKeys::on_response(const Fallible<std::string>& body) {
   }
   failures_ = keys ? 0 : failures_ + 1;
   const ExponentialBackoff backoff{.initial = ms(issuer_.retry_ms), .max = ms(issuer_.retry_max_ms)};
-  wait(failures_ == 0 ? ms(issuer_.refresh_ms) : std::max(backoff.delay(failures_ - 1), request_->retry_after()));
+  // A key that is withdrawn meanwhile stays trusted, so the provider cannot postpone a refresh.
+  const Duration asked = std::min(request_->retry_after(), ms(issuer_.refresh_ms));
+  wait(failures_ == 0 ? ms(issuer_.refresh_ms) : std::max(backoff.delay(failures_ - 1), asked));
 }
 
 // Unauthenticated clients can present tokens with unknown keys. Limit the refreshes that they trigger to one per

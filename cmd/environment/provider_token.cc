@@ -12,6 +12,7 @@ namespace kz::server {
 
 namespace {
 constexpr Duration kRenewalMin = ms(1000);
+constexpr Duration kSlowFirstToken = ms(1500);
 constexpr Duration kUnknownLife = ms(60'000);  // the refresh interval for a token without a readable expiration
 constexpr int64_t kTokenLifeMaxMs = int64_t{1} << 40;
 }  // namespace
@@ -27,6 +28,10 @@ ProviderToken::ProviderToken(net::Reactor& reactor, net::HttpClient::Request req
                       .backoff = {.initial = ms(settings.renewal.retry_ms), .max = retry_max},
                       .window = retry_max,
                       .on_retry = [this](const Failure& error, Duration) { report(error); }};
+  timer_ = reactor_.after(kSlowFirstToken, [this] {
+    timer_ = 0;
+    if (!reported_) log_.warn("Waiting for a token from {}, which has not responded yet", url_);
+  });
   fetch_token();
 }
 
@@ -62,6 +67,7 @@ void ProviderToken::report(const Failure& error) {
 
 // If the refresh fails, the old token is kept. It may still be valid, and the receiving broker decides.
 void ProviderToken::on_response(const Token& body) {
+  reactor_.cancel(std::exchange(timer_, 0));
   Fallible<Duration> delay = body ? store_token(*body) : std::unexpected(body.error());
   if (delay) {
     failures_ = 0;

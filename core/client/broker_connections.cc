@@ -12,6 +12,7 @@ namespace {
 
 // Limits version negotiation and authentication. The connector has its own timeout for connecting.
 constexpr int32_t kSetUpTimeoutMs = 30000;
+constexpr int64_t kRenewalIntervalMinMs = 1100;
 constexpr int64_t kLoginMaxMs = int64_t{1} << 40;  // 35 years; caps the broker's value to prevent overflow
 
 const VersionRange* find_range(const std::vector<std::pair<int16_t, VersionRange>>& versions, int16_t api_key) {
@@ -360,7 +361,9 @@ void BrokerConnections::logged_in(Node& n, std::expected<int64_t, Rejection> out
   if (*outcome > 0) {
     // KIP-368: re-authenticate at 85% to 95% of the session lifetime. New requests are queued in the meantime.
     const int64_t lifetime = std::min(*outcome, kLoginMaxMs);
-    n.login_timer = executor_.after(ms(lifetime * rng_.between(85, 95) / 100), [this, id = n.id] {
+    // A broker rejects a second renewal within a second. If the session ends first, the client connects again.
+    const int64_t delay_ms = std::max(lifetime * rng_.between(85, 95) / 100, renewed ? kRenewalIntervalMinMs : 0);
+    n.login_timer = executor_.after(ms(delay_ms), [this, id = n.id] {
       Node& again = *find(id);
       again.login_timer = 0;
       const Duration set_up_timeout = ms(std::min(config_.request_timeout_ms, kSetUpTimeoutMs));
