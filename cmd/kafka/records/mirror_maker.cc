@@ -10,6 +10,7 @@
 #include "cmd/cli/command_line.h"
 #include "cmd/kafka/common/value_errors.h"
 #include "cmd/kafka/records/client_setup.h"
+#include "cmd/kafka/records/mirror_retention.h"
 #include "cmd/kafka/records/record_source.h"
 #include "cmd/kafka/records/shared_options.h"
 #include "cmd/kafka_client/plain_error.h"
@@ -37,6 +38,9 @@ constexpr Option kMirrorMakerOptions[] = {
              "and continue.",
      .default_value = "true",
      .own_metavar = "true|false"},
+    {.name = "allow-expired",
+     .help = "Copy a record even if the target's retention has expired it and the source's has not. "
+             "kafka-mirror-maker.sh always does, and logs a warning."},
     {.name = "consumer.config",
      .kind = ArgKind::kString,
      .metavar = "String: config file",
@@ -199,13 +203,15 @@ struct MirrorPlan {
   std::chrono::milliseconds commit_interval{0};
   bool sync = false;  // producer.type=sync
   bool check_crcs = true;
+  bool allows_expired = false;
 };
 
 // Copies the records of one consumer to the target. Each stream runs on its own thread.
 class MirrorStream {
  public:
-  MirrorStream(int64_t number, std::unique_ptr<RecordSource> source, MirrorTarget& target, const MirrorPlan& plan)
-      : number_(number), source_(std::move(source)), target_(target), plan_(plan) {}
+  MirrorStream(int64_t number, std::unique_ptr<RecordSource> source, MirrorTarget& target, const MirrorPlan& plan,
+               MirrorRetention retention)
+      : number_(number), source_(std::move(source)), target_(target), plan_(plan), retention_(std::move(retention)) {}
 
   void run() {
     auto committed = std::chrono::steady_clock::now();
@@ -214,6 +220,7 @@ class MirrorStream {
       client::ConsumerFailure failure;
       switch (source_->next(chunk, failure, 100)) {
         case RecordSource::PollStatus::kChunk:
+          if (!passes_retention(chunk)) return end();
           copy(std::move(chunk));
           break;
         case RecordSource::PollStatus::kGroupChange:
@@ -242,6 +249,17 @@ class MirrorStream {
   }
 
  private:
+  bool passes_retention(const client::FetchedChunk& chunk) {
+    const Fallible<void> kept = retention_.check(chunk);
+    if (kept) return true;
+    if (plan_.allows_expired) {
+      mirror_log().warn("{}", kept.error());
+    } else {
+      mirror_log().error("{}; raise the retention of topic {} there, or use --allow-expired", kept.error(),
+                         chunk.tp.topic);
+    }
+    return plan_.allows_expired;
+  }
   void copy(client::FetchedChunk chunk) {
     const TopicPartition tp = chunk.tp;
     const Offset next = chunk.next;
@@ -274,6 +292,7 @@ class MirrorStream {
   std::unique_ptr<RecordSource> source_;
   MirrorTarget& target_;
   const MirrorPlan& plan_;
+  MirrorRetention retention_;
   std::map<TopicPartition, Offset> sent_;
 };
 
@@ -396,6 +415,9 @@ int run_mirror_maker(const Invocation& invocation, const Parsed& parsed) {
   }
 
   catch_end_signals();
+  const MirrorRetention retention({connector_options(source_config), source_setup->kafka},
+                                  {connector_options(*target_config), target_setup->kafka});
+  plan.allows_expired = parsed.has("allow-expired") || !invocation.by_own_name();
   MirrorTarget target(*target_config, std::move(*target_setup), plan.sync || abort == "true");
   plan.check_crcs = source_config.boolean("check.crcs");
   const bool exclude_internal = source_config.boolean("exclude.internal.topics");
@@ -411,7 +433,7 @@ int run_mirror_maker(const Invocation& invocation, const Parsed& parsed) {
               [f = *filter, exclude_internal](const std::string& topic) { return f.allows(topic, exclude_internal); });
         },
         true);
-    streams.push_back(std::make_unique<MirrorStream>(i, std::move(source), target, plan));
+    streams.push_back(std::make_unique<MirrorStream>(i, std::move(source), target, plan, retention));
   }
   std::atomic<bool> ended = false;
   {
