@@ -40,7 +40,7 @@ net::HttpClient::Retries registry_retries(const SchemaRegistry& registry, Durati
   return {.count_max = 3,
           .backoff = {.initial = ms(250), .max = ms(1000)},
           .window = timeout,
-          .asked_window = 6 * timeout,
+          .asked_window = 7 * timeout,  // the first attempt counts too
           .on_retry = [&registry](const Failure& error, Duration delay) {
             if (delay >= kReportStallAfter) user_logger().warn("{}; retrying", registry.failure_text(error));
           }};

@@ -6,6 +6,7 @@
 #include <cstring>
 
 #include "core/base/result.h"
+#include "core/text/byte_order_mark.h"
 #include "core/text/join.h"
 #include "core/text/number.h"
 #include "core/text/text.h"
@@ -47,8 +48,16 @@ std::string with_quoted_non_numbers(std::string_view json) {
   return out;
 }
 
+bool is_decimal_digit(char c) { return c >= '0' && c <= '9'; }
+
+// Whether `start` is a time with its end cut off, such as 2024-05, which has the right order as text.
+bool has_shape_of_prefix(std::string_view start, std::string_view time) {
+  const auto shape = [](char c) { return is_decimal_digit(c) ? '0' : c; };
+  return std::ranges::equal(start, time.substr(0, start.size()), {}, shape, shape);
+}
+
 bool starts_like_an_object(std::string_view text) {
-  const size_t first = text.find_first_not_of(" \t\r\n[\xEF\xBB\xBF");
+  const size_t first = text.find_first_not_of(" \t\r\n[");
   return first != std::string_view::npos && text[first] == '{';
 }
 
@@ -57,6 +66,7 @@ bool starts_like_an_object(std::string_view text) {
 const Json& RecordFields::root(bool of_key) {
   auto& [text, codec, json, readable] = of_key ? key_ : value_;
   if (json) return *json;
+  if (text) text = without_byte_order_mark(*text);
   auto parsed = Json::parse(text.value_or("null"));
   if (!parsed && (text->contains("NaN") || text->contains("Infinity")))
     parsed = Json::parse(with_quoted_non_numbers(*text));
@@ -172,9 +182,16 @@ Fallible<std::partial_ordering> FieldCondition::compare(const Json& value) const
   }
   const bool orders = comparison_.find_first_of("<>") != std::string_view::npos;
   if (value.is(Json::Kind::kNumber) && (time_ || (orders && !is_quoted_))) return mismatch("write a number");
-  const auto time = time_ ? TimeValue::parse(value.text) : std::nullopt;
-  if (!time) return value.text <=> text_;
-  if (const auto order = time->compare(*time_)) return *order;
+  const auto time = time_ || orders ? TimeValue::parse(value.text) : std::nullopt;
+  if (time && time_) {
+    if (const auto order = time->compare(*time_)) return *order;
+  } else if (!orders || (!time && !time_) || (time && has_shape_of_prefix(text_, value.text))) {
+    return value.text <=> text_;
+  } else if (!time) {
+    // Such as "" or "unknown". Other text may be a time in a form that is not known here.
+    if (std::ranges::none_of(value.text, is_decimal_digit)) return std::partial_ordering::unordered;
+    return mismatch("compare it with ~ instead");
+  }
   return mismatch("write a time in the field's form");
 }
 

@@ -8,20 +8,23 @@
 namespace kz::schema {
 namespace {
 
-constexpr size_t kDateBytes = 10, kClockBytesMax = 40;
+constexpr size_t kDateBytes = 10, kClockBytesMax = 70;
 constexpr int64_t kDayNs = int64_t{86'400} * 1'000'000'000;
 
 std::optional<int64_t> parse_clock_ns(std::string text) {
   if (text.size() == 5) text += ":00";
+  std::ranges::replace(text, ',', '.');
   return parse_time_text({TimeType::Kind::kTime, 9}, text);
 }
 
 std::optional<int64_t> parse_zone_ns(std::string_view zone) {
-  if (zone == "Z") return 0;
+  if (zone.ends_with(']')) zone = zone.substr(0, zone.find('['));
+  if (zone == "Z" || zone == "UTC") return 0;
+  if (!zone.starts_with('+') && !zone.starts_with('-')) return std::nullopt;
   std::string clock(zone.substr(1));
   if (clock.size() == 2) clock += "00";
   if (clock.size() == 4) clock.insert(2, 1, ':');
-  const auto size_ns = zone[0] == 'Z' || clock.size() != 5 ? std::nullopt : parse_clock_ns(clock);
+  const auto size_ns = clock.size() != 5 ? std::nullopt : parse_clock_ns(clock);
   return size_ns && zone[0] == '-' ? -*size_ns : size_ns;
 }
 
@@ -34,8 +37,8 @@ std::optional<TimeValue> TimeValue::parse(std::string_view text) {
     if (text.size() == kDateBytes) return value;
     if (text[kDateBytes] != 'T' && text[kDateBytes] != ' ') return std::nullopt;
     text.remove_prefix(kDateBytes + 1);
-    if (const size_t zone = text.find_first_of("Z+-"); zone != std::string_view::npos) {
-      value.zone_ns = parse_zone_ns(text.substr(zone));
+    if (const size_t zone = text.find_first_of("Z+- "); zone != std::string_view::npos) {
+      value.zone_ns = parse_zone_ns(text.substr(zone + (text[zone] == ' ' ? 1 : 0)));
       if (!value.zone_ns) return std::nullopt;
       text = text.substr(0, zone);
     }

@@ -1,8 +1,8 @@
 // TimeValue is a date, a time or a timestamp in a record's JSON or in a condition. Pure functions.
 //
-//   value := date | [date ("T" | " ")] HH:MM[:SS[.fraction]] [zone]     a zone needs a date
+//   value := date | [date ("T" | " ")] HH:MM[:SS[("." | ",") fraction]] [[" "] zone]   a zone needs a date
 //   date  := YYYY-MM-DD
-//   zone  := "Z" | ("+" | "-") HH[[":"]MM]
+//   zone  := ("Z" | "UTC" | ("+" | "-") HH[[":"]MM]) ["[" region "]"]
 #pragma once
 #include <compare>
 #include <cstdint>

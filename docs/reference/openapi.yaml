@@ -1452,7 +1452,7 @@ components:
     from_time:
       name: from_time
       in: query
-      description: Start at this time, in milliseconds since the epoch. With order=newest, a search or a download has all records up to it, wherever they are in the log, so repeat it beside a cursor.
+      description: Start at this time, in milliseconds since the epoch. With order=newest, a search or a download has all records up to it, wherever they are in the log, and so has a page unless its left_out says otherwise. Repeat it beside a cursor.
       schema: {type: integer}
     cursor:
       name: cursor

@@ -9,6 +9,7 @@
 #include "cmd/cli/command_line.h"
 #include "cmd/kafka/common/value_errors.h"
 #include "cmd/kafka/records/client_setup.h"
+#include "cmd/kafka/records/line_reader.h"
 #include "cmd/kafka/records/message_formatter.h"
 #include "cmd/kafka/records/record_source.h"
 #include "cmd/kafka_client/grant_hint.h"
@@ -268,12 +269,15 @@ class Printer {
 
 using Properties = std::map<std::string, std::string>;
 
-std::expected<std::unique_ptr<MessageFormatter>, ToolError> create_formatter(const Parsed& parsed) {
+std::expected<std::unique_ptr<MessageFormatter>, ToolError> create_formatter(const Invocation& invocation,
+                                                                             const Parsed& parsed) {
   Properties properties;
   if (const std::string path = parsed.get("formatter-config"); !path.empty()) {
     KZ_TRY(properties, read_properties_file(path));
   }
-  for (auto& [key, value] : key_values(parsed.all("property"))) properties[key] = value;
+  Properties given = key_values(parsed.all("property"));
+  unescape_separators(invocation, given);
+  for (auto& [key, value] : given) properties[key] = value;
   if (auto d = parsed.get("key-deserializer"); !d.empty()) properties["key.deserializer"] = d;
   if (auto d = parsed.get("value-deserializer"); !d.empty()) properties["value.deserializer"] = d;
   std::vector<std::string> unknown;
@@ -348,7 +352,7 @@ int run_consumer(const Invocation& invocation, const Parsed& parsed) {
   if (const std::string path = parsed.get("consumer.config"); !path.empty()) {
     if (auto ok = file.load(path); !ok) return report(invocation, ok.error());
   }
-  const auto formatter = create_formatter(parsed);
+  const auto formatter = create_formatter(invocation, parsed);
   if (!formatter && invocation.by_own_name()) return report(invocation, formatter.error());
   if (!formatter) return usage_and_die(invocation, formatter.error().message, formatter.error().hint);
   if (const auto done = read_consume_plan(parsed, plan); !done) return usage_and_die(invocation, done.error().text());

@@ -208,19 +208,6 @@ void merge(ClientConfig& config, const Parsed& parsed, const char* key, const ch
   if (parsed.has(option) || !config.has(key)) config.set(key, parsed.get(option));
 }
 
-// `properties` are from the command line. In a properties file, \t is a tab already.
-void unescape_separators(const Invocation& invocation, std::map<std::string, std::string>& properties) {
-  for (auto& [key, value] : properties) {
-    const bool is_literal = key == "key.separator" || key == "headers.delimiter" || key == "headers.key.separator";
-    if (!is_literal || !value.contains("\\t")) continue;
-    if (invocation.by_own_name()) {
-      value = unescape_separator(value);
-    } else {
-      hint(fmt::format(R"({} has a backslash and a t, not a tab; for a tab, write $'\t' in the shell)", key));
-    }
-  }
-}
-
 int read_lines(const Invocation& invocation, ProducerFeed& feed, const LineReaderOptions& reader, bool sync,
                size_t line_bytes_max) {
   // Apache's tool fails at a blank line if it needs a separator.
@@ -237,6 +224,10 @@ int read_lines(const Invocation& invocation, ProducerFeed& feed, const LineReade
   std::optional<ToolError> error;
   const auto on_line = [&](std::string_view raw) {
     if (error || (sync && feed.ended())) return;
+    if (number == 0 && invocation.by_own_name() && has_utf16_mark(raw)) {
+      error = message_only_error(kUtf16Error);
+      return;
+    }
     if (number == 0) raw = without_byte_order_mark(raw);
     const bool was_repaired = repair_utf8(raw, repaired);
     if (was_repaired && !std::exchange(reported_repair, true)) {

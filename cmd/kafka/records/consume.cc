@@ -433,7 +433,7 @@ void warn_of_consumer_properties(const ClientConfig& config) {
     if (!known.of(ClientKind::kAdmin) && config.has(std::string(known.key.name)))
       append_separated(unused, ", ", known.key.name);
   }
-  if (!unused.empty()) hint("without --group, these properties have no effect: " + unused);
+  if (!unused.empty()) hint("these properties have no effect here: " + unused + "; those of a consumer need --group");
 }
 
 int run_consume(const Invocation& invocation, const Parsed& parsed) {
@@ -476,9 +476,8 @@ const Command kConsumeCommand{
         "Avro, Protobuf and JSON Schema records are shown as JSON, except with -o json and -o jsonl. Filters see that "
         "JSON. A record that cannot be decoded is shown as bytes, with the reason. If a filter or a field needs a "
         "schema that is unavailable, it stops before that record with status 1.\n\n"
-        "If it must leave something out, it prints the rest, says what is missing and exits with status 1. Examples "
-        "are "
-        "an offline partition, offsets that were deleted before they were read, and a record that --where cannot "
+        "If it must leave something out, it prints the rest, says what is missing and exits with status 1. That "
+        "applies to an offline partition, to offsets that were deleted unread, and to records that --where cannot "
         "judge.",
     .options = kConsumeOptions,
     .grammar = Grammar::kPlain,

@@ -147,6 +147,18 @@ std::string unescape_separator(std::string_view typed) {
   return separator;
 }
 
+void unescape_separators(const Invocation& invocation, std::map<std::string, std::string>& properties) {
+  for (auto& [key, value] : properties) {
+    const bool is_literal = key == "key.separator" || key == "headers.delimiter" || key == "headers.key.separator";
+    if (!is_literal || !value.contains("\\t")) continue;
+    if (invocation.by_own_name()) {
+      value = unescape_separator(value);
+    } else {
+      hint(key + R"( has a backslash and a t, not a tab; for a tab, write $'\t' in the shell)");
+    }
+  }
+}
+
 bool is_true(std::string_view text) { return lower(trim(text)) == "true"; }
 
 }  // namespace kz::cmd

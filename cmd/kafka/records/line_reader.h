@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "cmd/cli/command.h"
 #include "cmd/kafka_client/client_config.h"
 #include "core/text/java_regex.h"
 
@@ -87,6 +88,9 @@ class LineSplitter {
 
 // Returns the separator that the user means by `typed`: \t is a tab, and \\ is a backslash.
 std::string unescape_separator(std::string_view typed);
+// Does so for the separators among the values of --property. In a properties file, \t is a tab already. Under Apache's
+// script names it only prints a hint.
+void unescape_separators(const Invocation& invocation, std::map<std::string, std::string>& properties);
 
 // Like trim().equalsIgnoreCase("true"), which is how Apache's tools parse boolean properties.
 bool is_true(std::string_view text);

@@ -117,7 +117,7 @@ struct InputRules {
   bool skips(std::string_view line) const {
     if (format == "file" || (tombstone && key) || !trim(line).empty()) return false;
     if (key_separator) return !line.contains(*key_separator);
-    return format == "jsonl" || (tombstone ? key_schema : value_schema).codec != nullptr;
+    return format == "jsonl" || tombstone || value_schema.codec != nullptr;
   }
 
   Fallible<admin::NewRecord> record_of(std::string_view text) const {
@@ -422,6 +422,9 @@ class InputFeeder {
     if (!error_ && interrupted_)
       error_ = message_only_error(line_ == 0 ? "interrupted" : "interrupted after " + place(line_));
     if (!error_) return {};
+    if (sink_.stored() > 0 && !sink_.failure() && !error_->hint.empty() && rules_.format == "jsonl")
+      error_->hint +=
+          "; then continue at that line, for example with `tail -n +LINE`, because the earlier ones are stored";
     error_->message += fmt::format(" (records stored: {}{})", sink_.stored(), missing);
     return std::unexpected(std::move(*error_));
   }
@@ -453,7 +456,9 @@ class InputFeeder {
 
   Done add_record(std::string_view text) {
     // Without a schema, a file that is one value may be binary.
-    if (at_first_line() && (rules_.format != "file" || rules_.value_schema.codec != nullptr)) {
+    // `cat` puts the mark of each file into its output, and JSON cannot start with one.
+    const bool is_json = rules_.format == "jsonl" || rules_.value_schema.codec != nullptr;
+    if (is_json || (at_first_line() && rules_.format != "file")) {
       if (has_utf16_mark(text)) return std::unexpected(message_only_error(kUtf16Error));
       text = without_byte_order_mark(text);
     }

@@ -122,6 +122,18 @@ void RecordPrinter::print_text(const SelectedRecord& shown, schema::RecordFields
   out_.put("\n");
 }
 
+// Whether the output has bytes in place of JSON, because the request for a schema has failed.
+bool RecordPrinter::shows_bytes_of_outage(const schema::DecodedRecord& decoded) const {
+  const auto failed = [](const schema::DecodedPart& part) {
+    return part.error && part.error->may_exist && !part.error->missing;
+  };
+  const auto names = [this](const char* sequence) { return format_string_.contains(sequence); };
+  const bool shows_value =
+      style_ == Style::kFormatString ? names("%v") || names("%s") : shows_decoded() && fields_.empty();
+  const bool shows_key = style_ == Style::kText || names("%k");
+  return (failed(decoded.value) && shows_value) || (failed(decoded.key) && !decoded.key_may_be_long && shows_key);
+}
+
 Done RecordPrinter::print_if_selected(ContentDecoder& decoder, admin::Record record) {
   KZ_TRY(const std::optional<SelectedRecord> shown, decoder.select(std::move(record)));
   if (!shown) return {};
@@ -133,7 +145,9 @@ Done RecordPrinter::print_if_selected(ContentDecoder& decoder, admin::Record rec
     if (readable) readable = shown->check_data_of(field).and_then([&] { return json.check(field.of_key()); });
   }
   if (!readable) decoder.leave_out("the fields of ", shown->stored, readable.error().text());
-  if (readable && style_ != Style::kText) decoder.report_problem(*shown);
+  const bool lacks_schema = shows_bytes_of_outage(shown->decoded);
+  if (lacks_schema) decoder.leave_out("the decoding of ", shown->stored, shown->decoded.problem());
+  if (readable && !lacks_schema && style_ != Style::kText) decoder.report_problem(*shown);
   print(*shown, json);
   return {};
 }

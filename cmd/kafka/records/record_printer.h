@@ -38,6 +38,7 @@ class RecordPrinter {
  private:
   enum class Style : uint8_t { kText, kValue, kJson, kJsonLines, kFormatString };
   void print(const SelectedRecord& shown, schema::RecordFields& json);
+  bool shows_bytes_of_outage(const schema::DecodedRecord& decoded) const;
   void print_text(const SelectedRecord& shown, schema::RecordFields& json);
   std::string columns(schema::RecordFields& json) const;
 

@@ -173,6 +173,9 @@ Task<AdminResult<void>> RecordScan::Impl::find_ranges() {
       continue;
     }
     partitions_.emplace_back(tp, options_.direction, start.at(p), stop.at(p), options_.buffer_bytes / all.size());
+    // 0 stands for the beginning.
+    if (const Offset wanted = unresolved_start(p); forward() && wanted > 0 && wanted < first.at(p))
+      progress_.offsets_expired += first.at(p) - wanted;
     started_inside_log_ |= forward() ? start.at(p) > first.at(p) : start.at(p) < end.at(p);
     progress_.offsets_held += std::max<int64_t>(high_watermarks.at(p) - end.at(p), 0);
   }

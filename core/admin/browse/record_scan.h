@@ -61,7 +61,7 @@ struct ScanProgress {
   int64_t bytes_scanned = 0;    // of those records, uncompressed
   int64_t offsets_done = 0;     // summed over the partitions
   int64_t offsets_total = 0;    // grows while following
-  int64_t offsets_expired = 0;  // skipped because retention deleted them during the scan
+  int64_t offsets_expired = 0;  // skipped because they were deleted before the scan could read them
   int64_t offsets_held = 0;     // with read_committed: behind open transactions, at the start or the last poll
   // One sentence for each of the first few partitions and records that were skipped.
   std::vector<std::string> left_out{};

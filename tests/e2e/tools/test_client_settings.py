@@ -48,8 +48,8 @@ def test_produce_and_consume_name_only_the_properties_that_they_do_not_apply(dev
     assert [warnings.count(text) for text in ("linger.ms", "acks=1", "linger.sm", "transactional.id")] == [0, 1, 1, 1]
     file.write_text("fetch.max.wait.ms=100\nfetch.max.wiat.ms=100\n")
     for options in (), ("--group", topic):
-        [warning] = dev.tool("consume", topic, "--command-config", file, *options, check=0).stderr.splitlines()
-        assert "[fetch.max.wiat.ms]" in warning
+        warning, *hints = dev.tool("consume", topic, "--command-config", file, *options, check=0).stderr.splitlines()
+        assert "[fetch.max.wiat.ms]" in warning and len(hints) == (0 if options else 1)
 
 
 @pytest.mark.parametrize("mechanism, module", [("PLAIN", "PlainLoginModule"), ("SCRAM-SHA-512", "ScramLoginModule")])

@@ -141,10 +141,10 @@ def test_a_registry_with_tls_and_a_password(dev, topic, tmp_path):
         ]
 
         anonymous = topic, "--command-config", tmp_path / "anonymous"
-        assert "HTTP status 401; check" in dev.tool("consume", *anonymous, check=0).stderr
+        assert "HTTP status 401; check" in dev.tool("consume", *anonymous, check=1).stderr
         with_password = registry.url.replace("//", "//ann:s3cret@")
         assert consume(dev, *anonymous, "--schema-registry", with_password, "-n", 1) == ['{"n":1}']
-        untrusted = dev.tool("consume", topic, "--schema-registry", with_password, check=0).stderr
+        untrusted = dev.tool("consume", topic, "--schema-registry", with_password, check=1).stderr
         assert "certificate" in untrusted and "s3cret" not in untrusted
 
 
@@ -155,7 +155,7 @@ def test_a_rejected_schema_does_not_block_the_others(dev, topic, tmp_path):
         registry.statuses["/schemas/ids/2"] = 403
         registry.register("counter", {"schema": COUNTER})
         (tmp_path / "token").write_text(f"schema.registry.url={registry.url}\nbearer.auth.token=t0ken\n")
-        result = dev.tool("consume", topic, "--command-config", tmp_path / "token", check=0)
+        result = dev.tool("consume", topic, "--command-config", tmp_path / "token", check=1)
     assert result.stdout.endswith('{"n":1}\n') and "HTTP status 403; check the client property bearer" in result.stderr
 
 
@@ -206,7 +206,7 @@ def test_field_numbers_do_not_replace_an_unavailable_schema_in_a_filter(dev, top
         command = topic, "--schema-registry", registry.url, "--decode", "protobuf"
         for condition in ("--where", "n = 7"), ("--grep", '"n"'):
             assert "stopped before" in dev.tool("consume", *command, *condition, "--group", topic, check=1).stderr
-        shown = dev.tool("consume", *command, check=0)
+        shown = dev.tool("consume", *command, check=1)
         assert shown.stdout == '{"1":7}\n' and "503" in shown.stderr
         registry.statuses.clear()
         assert consume(dev, *command, "--where", "n = 7", "--group", topic) == ['{"n":7}']

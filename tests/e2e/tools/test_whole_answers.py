@@ -111,7 +111,7 @@ def test_consume_names_the_properties_that_need_a_group(dev, topic, tmp_path):
     dev.create_topic(topic)
     (tmp_path / "client").write_text("client.id=me\nclient.rack=a\n")
     read = ["consume", topic, "--command-config", tmp_path / "client"]
-    assert dev.tool(*read, check=0).stderr == "hint: without --group, these properties have no effect: client.rack\n"
+    assert dev.tool(*read, check=0).stderr.startswith("hint: these properties have no effect here: client.rack;")
     assert dev.tool(*read, "--group", topic, check=0).stderr == ""
 
 
@@ -180,3 +180,73 @@ def test_a_client_returns_to_its_bootstrap_address_when_the_brokers_have_moved(k
         for reader in readers:
             reader.kill()
         cluster.close()
+
+
+def test_a_client_does_not_follow_its_bootstrap_address_into_another_cluster(kz, start_dev, tmp_path):
+    first, second = start_dev(topics={"t": 1}), start_dev(topics={"t": 1})
+    for cluster, value in (first, "ours\n"), (second, "theirs\n"):
+        cluster.run("produce", "t", input=value)
+    first_port, second_port = (int(c.bootstrap_servers.rpartition(":")[2]) for c in (first, second))
+    balancer = Relay(first_port)
+    address = f"127.0.0.1:{balancer.server.getsockname()[1]}"
+    command = [kz, "console-consumer", "--topic", "t", "--partition", 0, "--offset", "earliest", "-b", address]
+    reader = kzlib.Process(command, tmp_path / "out")
+    try:
+        kzlib.wait_for("the record", lambda: "ours" in reader.output())
+        balancer.broker_port = second_port
+        first.stop(0)
+        kzlib.wait_for("the error", lambda: "belongs to another cluster" in reader.output())
+        first.start(0)
+        first.run("produce", "t", input="again\n")
+        kzlib.wait_for("the next record", lambda: "again\n" in reader.output())
+        assert "theirs" not in reader.output()
+    finally:
+        reader.kill()
+
+
+def test_mirror_maker_stops_before_records_that_only_the_target_has_expired(kz, start_dev, tmp_path):
+    source, target = start_dev(topics={"t": 1}, config={"log.retention.ms": -1}), start_dev()
+    source.run("produce", "t", "--input", "jsonl", input=json.dumps({"value": "old", "timestamp": NOON}))
+    (tmp_path / "from").write_text(
+        f"bootstrap.servers={source.bootstrap_servers}\ngroup.id=g\nauto.offset.reset=earliest\n"
+    )
+    (tmp_path / "to").write_text(f"bootstrap.servers={target.bootstrap_servers}\n")
+    command = [kz, "mirror-maker", "--consumer.config", tmp_path / "from", "--producer.config", tmp_path / "to"]
+    assert "--allow-expired" in kzlib.run(*command, "--include", "t", check=255).stderr
+    assert target.run("consume", "t") == ""
+    mirror = kzlib.Process([*command, "--include", "t", "--allow-expired"], tmp_path / "log")
+    try:
+        kzlib.wait_for("the copy", lambda: target.run("get-offsets", "--topic", "t") == "t:0:1\n")
+    finally:
+        mirror.kill()
+
+
+def test_the_console_lists_up_to_a_time_and_names_a_deleted_start(dev, clock_ahead, tmp_path):
+    api, route = Api(dev_url(dev)), f"topics/{clock_ahead}/"
+    assert [record["value"] for record in api.get(route + "records", from_time=NOON + 2)["records"]] == ["2", "1", "0"]
+    with api.open("GET", route + "download", order="oldest", from_time=NOON + 9) as response:
+        assert [json.loads(line)["value"] for line in response] == ["ahead", "9"]
+    delete_before(dev, clock_ahead, 6, tmp_path)
+    assert "4 offsets were deleted" in api.error(route + "download", order="oldest", from_offset=2)["message"]
+
+
+def test_a_trust_store_from_a_pipe_does_not_switch_tls_off(dev, topic, tmp_path):
+    dev.create_topic(topic)
+    new = "openssl", "req", "-x509", "-nodes", "-newkey", "rsa:2048", "-subj", "/CN=ca", "-keyout", tmp_path / "key"
+    kzlib.run(*new, "-out", tmp_path / "ca.pem", check=0)
+    (tmp_path / "client").write_text(
+        "security.protocol=SSL\nssl.truststore.type=PEM\nssl.truststore.location=/dev/fd/7\n"
+    )
+    produce = f'echo secret | "$0" produce {topic} -b {dev.bootstrap} --timeout 3s --command-config "$1" 7< <(cat "$2")'
+    failed = kzlib.run("bash", "-c", produce, dev.kz, tmp_path / "client", tmp_path / "ca.pem", check=1)
+    assert "/dev/fd/7" not in failed.stderr and dev.tool("consume", topic, check=0).stdout == ""
+
+
+def test_marks_blank_lines_and_tabs_in_records(dev, topic):
+    dev.create_topic(topic)
+    dev.tool("produce", topic, "--input", "jsonl", input='\ufeff{"key":"k","value":"v"}\n' * 2, check=0)
+    dev.tool("produce", topic, "--tombstone", input="a\n\nb\n", check=0)
+    assert "UTF-16" in dev.tool("console-producer", "--topic", topic, input="a\n".encode("utf-16"), check=1).stderr
+    read = ["--topic", topic, "--partition", 0, "--offset", 0, "--max-messages", 4, "--property", "print.key=true"]
+    shown = dev.tool("console-consumer", *read, "--property", r"key.separator=\t", check=0).stdout
+    assert shown == "k\tv\nk\tv\na\tnull\nb\tnull\n"

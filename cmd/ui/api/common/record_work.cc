@@ -74,7 +74,9 @@ struct RecordWork::State {
     const Fallible<FilterResult> result = filter.accepts(record);
     if (result && result->accepted) return true;
     const std::string undecided = result ? result->undecided : result.error().text();
-    if (incomplete.empty()) incomplete = undecided;
+    if (incomplete.empty() && !undecided.empty())
+      incomplete =
+          fmt::format("{} (offset {} of partition {})", undecided, record.stored.offset, record.stored.partition);
     std::string problem = record.decoded.problem();
     if (problem.empty()) problem = undecided;
     if (problem.empty()) return false;

@@ -17,7 +17,8 @@ namespace {
 
 constexpr size_t kProducedRecordsMax = 100;
 constexpr admin::RecordLimits kEventLimits{200, 256 << 10};
-constexpr size_t kTailBufferBytes = 256 << 10;  // small, because many tails may be open and stalled
+constexpr size_t kTailBufferBytes = 256 << 10;     // small, because many tails may be open and stalled
+constexpr int64_t kPageSearchOffsetsMax = 10'000;  // behind the time at which a page ends
 constexpr Duration kProgressInterval = ms(200);
 constexpr Duration kTailInterval = ms(100);  // limits the events of a tail to what a page can show
 
@@ -74,15 +75,23 @@ admin::PageOptions read_position(Call& call, RecordWork& work) {
   return options;
 }
 
+bool starts_at_time(const admin::PageOptions& page) {
+  return page.start && page.start->kind == admin::LogPosition::Kind::kTime;
+}
+
+// Timestamps can have any order, so no offset separates the records before a time from the others. A backward scan must
+// start at the end of the log.
+void filter_by_start_time(admin::PageOptions& page) {
+  const bool backward = page.order == admin::Direction::kBackward;
+  admin::TimeRange times;
+  (backward ? times.until_ms : times.since_ms) = page.start->value;
+  page.selection.filter = admin::RecordFilter::compile({}, times).value();
+  if (backward) page.start.reset();
+}
+
 admin::ScanOptions read_scan(Call& call, RecordWork& work) {
   admin::PageOptions page = read_position(call, work);
-  // Older records can follow a newer one, so no offset has all records up to a time before it.
-  const bool backward =
-      page.order == admin::Direction::kBackward && (!page.cursor || page.cursor->direction == page.order);
-  if (backward && page.start && page.start->kind == admin::LogPosition::Kind::kTime) {
-    page.selection.filter = admin::RecordFilter::compile({}, {.until_ms = page.start->value}).value();
-    page.start.reset();
-  }
+  if (starts_at_time(page) && (!page.cursor || page.cursor->direction == page.order)) filter_by_start_time(page);
   if (page.cursor)
     return {std::move(page.selection), page.cursor->direction, admin::LogPosition::at(page.cursor->offsets)};
   return {std::move(page.selection), page.order, std::move(page.start)};
@@ -190,7 +199,17 @@ Response get_records(Call& call) {
   options.skip_unavailable = options.selection.skip_oversized = true;
   KZ_CO_RETURN_IF_ERROR(co_await call.connect());
   need_read(call);
+  bool passes_over_offsets = false;
+  if (starts_at_time(options) && options.order == admin::Direction::kBackward) {
+    admin::ScanOptions later{.selection = options.selection, .start = options.start, .skip_unavailable = true};
+    KZ_CO_TRY(const auto scan, co_await admin::RecordScan::open(call.client(), std::move(later)));
+    passes_over_offsets = scan->progress().offsets_total > kPageSearchOffsetsMax;
+    if (!passes_over_offsets) filter_by_start_time(options);
+  }
   KZ_CO_TRY(auto page, co_await admin::read_page(call.client(), std::move(options)));
+  if (passes_over_offsets)
+    page.progress.left_out.emplace_back(
+        "any record up to this time that was stored behind a later one; a search or a download finds those too");
   json::array shown = co_await work.to_json(std::exchange(page.records, {}));
   page.progress = work.with_notes(std::move(page.progress));
   json::value result = json::value_from(page);

@@ -32,7 +32,7 @@ TEST_CASE("a JSON syntax error is reported with its position") {
   CHECK(bad.error().hint.starts_with("f.json:2:3: "));
   CHECK(UserJson::parse("f.json", "{\"a\": ", kNotJson).error().hint == "f.json:1:7: unexpected end of file");
   CHECK(!UserJson::parse("f.json", "", kNotJson));
-  CHECK(UserJson::parse("f.json", "{} and more", kNotJson));  // as Jackson reads it
+  CHECK(UserJson::parse("f.json", "{} and more", kNotJson).error().message.contains("text after the first JSON value"));
 }
 
 TEST_CASE("a JSON type mismatch is reported with its position") {

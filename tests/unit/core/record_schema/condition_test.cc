@@ -29,6 +29,20 @@ TEST_CASE("A condition compares times as instants") {
     CHECK_MESSAGE(judge_condition(text, kTimes) == "unknown", std::string(text));
 }
 
+TEST_CASE("A time is never ordered as text against something else") {
+  for (const char* text : {"at >= 2024-05-01T9:00", "at >= 2024-5-1", "at > 1h"})
+    CHECK_MESSAGE(judge_condition(text, R"({"at":"2024-05-01T12:00:00Z"})") == "unknown", std::string(text));
+  const auto after_one = [](const std::string& at) {
+    return judge_condition("at > 2024-05-01T13:00Z", R"({"at":")" + at + "\"}");
+  };
+  CHECK(after_one("2024-05-01T14:00:00+02:00[Europe/Paris]") == "no");
+  CHECK(after_one("2024-05-01 14:00:00,123 +0000") == "yes");
+  CHECK(after_one("2024-05-01 14:00 UTC") == "yes");
+  CHECK(after_one("05/01/2024") == "unknown");
+  CHECK(after_one("never") == "no");
+  CHECK(judge_condition("id = 5", "\xEF\xBB\xBF{\"id\":5}") == "yes");
+}
+
 TEST_CASE("Times in any two zones have the order of their instants") {
   std::mt19937_64 random(1);
   const auto in_some_zone = [&](int64_t time_ms) {

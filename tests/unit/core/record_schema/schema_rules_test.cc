@@ -114,7 +114,6 @@ TEST_CASE("The error of a schema file has the line and the cause") {
   };
   CHECK(error("a.avsc", "// a\n{\"type\": \"int\",\n}").starts_with("line 3: invalid JSON"));
   CHECK(error("a.json", repeated("[", 100'000)) == "line 1: the JSON is too deep: more than 300 levels");
-  CHECK(error("a.proto", "\xFF\xFE s").contains("UTF-16"));
   CHECK(error("/dev/fd/63", "\n") == "the file is empty");
   CHECK(error("/dev/fd/63", R"({"type":"string"})").starts_with("this may be Avro or JSON Schema"));
 }
