@@ -29,9 +29,10 @@ size_t copied_bytes(const client::ConsumedRecord& record) {
 
 }  // namespace
 
-ChunkScan::ChunkScan(std::shared_ptr<const RecordSelection> selection, PartitionScan scanned,
+ChunkScan::ChunkScan(std::shared_ptr<const RecordSelection> selection, PartitionScan& scanned,
                      client::FetchedChunk chunk, std::unique_ptr<client::RecordReader> reused)
-    : partition(std::move(scanned)),
+    : copy(selection->run_slice ? std::optional(scanned) : std::nullopt),
+      partition(copy ? *copy : scanned),
       reader(reused ? std::move(reused) : std::make_unique<client::RecordReader>(true, kUncompressedBatchBytesMax)),
       selection_(std::move(selection)),
       chunk_(std::move(chunk)),
@@ -66,9 +67,11 @@ std::optional<bool> ChunkScan::matches(const client::ConsumedRecord& record) {
 void ChunkScan::run_slice(const Executor& clock) {
   const int64_t check_bytes =
       selection_->predicate ? 1 : kClockCheckBytes / static_cast<int64_t>(selection_->filter.cost_per_byte()) + 1;
+  using Match = PartitionScan::Match;
+  const Match on_match = selection_->filter.accepts_all() && !selection_->predicate ? Match::kAll : Match::kYes;
   const TimePoint started = clock.clock();
   std::optional<TimePoint> deadline;
-  int64_t slice_bytes = 0;
+  int64_t slice_bytes = 0, next_check_bytes = check_bytes;
   bool interrupted = false;
   const auto on_record = [&](const client::ConsumedRecord& record) {
     // Each slice decompresses its first batch again, which must not take most of the time.
@@ -77,13 +80,15 @@ void ChunkScan::run_slice(const Executor& clock) {
     const std::optional<bool> matched = matches(record);
     interrupted = !matched;
     if (interrupted) return false;
-    const int64_t bytes = consumed_bytes(record), before = std::exchange(slice_bytes, slice_bytes + bytes);
+    const int64_t bytes = consumed_bytes(record);
+    slice_bytes += bytes;
     ++records_scanned;
     bytes_scanned += bytes;
     next_ = record.offset + 1;
-    if (!partition.add(record, *matched)) return false;
-    interrupted =
-        before / check_bytes != slice_bytes / check_bytes && (slice_bytes >= kSliceBytes || clock.clock() >= *deadline);
+    if (!partition.add(record, *matched ? on_match : Match::kNo)) return false;
+    if (slice_bytes < next_check_bytes) return true;
+    next_check_bytes = slice_bytes + check_bytes;
+    interrupted = slice_bytes >= kSliceBytes || clock.clock() >= *deadline;
     return !interrupted;
   };
   if (selection_->skip_oversized) {

@@ -1,5 +1,6 @@
 // ChunkScan decompresses and filters what one fetch returned for one partition, and adds the matches to a
-// PartitionScan. It does no I/O and owns its data, so its slices can run on any thread, one at a time.
+// PartitionScan. It does no I/O. With RecordSelection::run_slice it works on a copy of the PartitionScan, so that its
+// slices can run on any thread, one at a time, and outlive the scan.
 #pragma once
 #include <memory>
 #include <optional>
@@ -17,12 +18,13 @@ inline constexpr size_t kLeftOutNamedMax = 10;  // see ScanProgress::left_out
 class ChunkScan {
  public:
   // `reused` may be null.
-  ChunkScan(std::shared_ptr<const RecordSelection> selection, PartitionScan scanned, client::FetchedChunk chunk,
+  ChunkScan(std::shared_ptr<const RecordSelection> selection, PartitionScan& scanned, client::FetchedChunk chunk,
             std::unique_ptr<client::RecordReader> reused);
   // Call it until `result` is set. Uses only Executor::clock().
   void run_slice(const Executor& clock);
 
-  PartitionScan partition;
+  std::optional<PartitionScan> copy;
+  PartitionScan& partition;
   std::unique_ptr<client::RecordReader> reader;
   std::optional<AdminResult<void>> result;
   int64_t records_scanned = 0, bytes_scanned = 0;

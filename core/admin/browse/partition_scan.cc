@@ -12,6 +12,9 @@ namespace {
 // Fetches and windows start small, because most scans end after one page.
 constexpr size_t kScanFetchBytesMin = size_t{16} << 10;
 constexpr size_t kScanFetchBytesMax = size_t{4} << 20;
+// A forward scan decodes this much at a time, so that the records are still in the processor's cache when they are
+// used.
+constexpr size_t kDecodedBytesWanted = size_t{1} << 20;
 constexpr int64_t kFirstWindowOffsets = 64;
 constexpr int kScanGrowth = 4;
 
@@ -45,8 +48,12 @@ std::optional<int64_t> PartitionScan::timestamp() const {
   return (forward() ? records_.front() : records_.back()).timestamp_ms;
 }
 
-Record PartitionScan::pop(std::deque<Record>& records, bool oldest) {
-  Record record = std::move(oldest ? records.front() : records.back());
+size_t PartitionScan::decoded_bytes_wanted() const {
+  return forward() ? std::min(buffer_bytes_, kDecodedBytesWanted) : buffer_bytes_;
+}
+
+ScannedRecord PartitionScan::pop(std::deque<ScannedRecord>& records, bool oldest) {
+  ScannedRecord record = std::move(oldest ? records.front() : records.back());
   if (oldest) {
     records.pop_front();
   } else {
@@ -56,7 +63,7 @@ Record PartitionScan::pop(std::deque<Record>& records, bool oldest) {
   return record;
 }
 
-Record PartitionScan::take() {
+ScannedRecord PartitionScan::take() {
   draining_ = true;
   return pop(records_, forward());
 }
@@ -72,14 +79,14 @@ void PartitionScan::discard_window() {
 
 // Moves the lower edge of the scanned offsets above the oldest record, so that a later window reads it again.
 void PartitionScan::drop_oldest() {
-  const Record dropped = pop(window_ ? window_->records : records_, true);
+  const ScannedRecord dropped = pop(window_ ? window_->records : records_, true);
   (window_ ? window_->first : position_) = dropped.offset + 1;
   (window_ ? window_->timestamp : scanned_timestamp_) = dropped.timestamp_ms;
 }
 
 bool PartitionScan::needs_fetch() const {
   if (position_ == stop_) return false;
-  return records_.empty() || window_ || (draining_ && buffered_bytes_ <= buffer_bytes_ / 2);
+  return records_.empty() || window_ || (draining_ && buffered_bytes_ <= decoded_bytes_wanted() / 2);
 }
 
 FetchTarget PartitionScan::next_fetch() {
@@ -91,7 +98,7 @@ FetchTarget PartitionScan::next_fetch() {
   return {tp_, window_ ? window_->next : position_, static_cast<int32_t>(fetch_bytes_)};
 }
 
-bool PartitionScan::add(const client::ConsumedRecord& record, bool matches) {
+bool PartitionScan::add(const client::ConsumedRecord& record, Match match) {
   if (forward()) {
     position_ = record.offset + 1;
     scanned_timestamp_ = record.timestamp;
@@ -100,11 +107,18 @@ bool PartitionScan::add(const client::ConsumedRecord& record, bool matches) {
     window_->next = record.offset + 1;
     if (!window_->timestamp) window_->timestamp = record.timestamp;
   }
-  if (!matches) return true;
+  if (match == Match::kNo) return true;
   draining_ = false;
-  std::deque<Record>& records = forward() ? records_ : window_->records;
-  buffered_bytes_ += records.emplace_back(Record::copy_of(tp_, record)).bytes();
-  if (buffered_bytes_ <= buffer_bytes_) return true;
+  std::deque<ScannedRecord>& records = forward() ? records_ : window_->records;
+  ScannedRecord& added = records.emplace_back(ScannedRecord::view_of(tp_.partition, record));
+  if (match == Match::kAll && forward() && record.batch_body != nullptr && record.batch_body->size() <= buffer_bytes_) {
+    added.owner = *record.batch_body;
+  } else {
+    added.detach();
+  }
+  buffered_bytes_ += added.bytes();
+  // To continue within a batch, it must be decompressed again.
+  if (buffered_bytes_ <= (record.ends_batch ? decoded_bytes_wanted() : buffer_bytes_)) return true;
   overflowed_ = true;
   if (forward()) return false;
   while (records.size() > 1 && buffered_bytes_ > buffer_bytes_) drop_oldest();
@@ -113,15 +127,31 @@ bool PartitionScan::add(const client::ConsumedRecord& record, bool matches) {
 
 void PartitionScan::finish_fetch(const client::FetchedChunk& chunk) {
   const bool overflowed_forward = forward() && overflowed_;
-  if (overflowed_forward) {
-    // A smaller fetch than a batch returns nothing, except for the first partition of a request.
-    const size_t batch_bytes = std::min(largest_batch_bytes(chunk.records.bytes()), kScanFetchBytesMax);
-    fetch_bytes_ = std::max({fetch_bytes_ / 2, batch_bytes, kScanFetchBytesMin});
-  } else if (chunk.next < (forward() ? stop_ : position_)) {
+  if (!undecoded_ && chunk.next < (forward() ? stop_ : position_)) {
     fetch_bytes_ = std::min(fetch_bytes_ * 2, kScanFetchBytesMax);
+    // A smaller fetch than a batch returns nothing, except for the first partition of a request.
+    if (overflowed_forward) {
+      const size_t batch_bytes = std::min(largest_batch_bytes(chunk.records.bytes()), kScanFetchBytesMax);
+      fetch_bytes_ = std::max({std::min(fetch_bytes_, buffer_bytes_), batch_bytes, kScanFetchBytesMin});
+    }
   }
   if (!forward()) return advance_window(chunk);
-  if (!overflowed_forward) position_ = std::clamp(chunk.next, position_, stop_);
+  if (overflowed_forward && position_ < std::min(chunk.next, stop_)) return keep_undecoded(chunk);
+  position_ = std::clamp(chunk.next, position_, stop_);
+  drop_undecoded();
+}
+
+void PartitionScan::keep_undecoded(client::FetchedChunk chunk) {
+  chunk.from = position_;
+  // The reader finds the ends of aborted transactions by the markers of the whole chunk.
+  size_t decoded_bytes = 0;
+  kafka::BatchIterator batches(chunk.records.bytes());
+  for (auto batch = batches.next(); batch && chunk.aborted.empty(); batch = batches.next()) {
+    if (client::end_of_records(*batch, position_) > position_) break;
+    decoded_bytes += batch->size();
+  }
+  chunk.records = chunk.records.sub(decoded_bytes);
+  undecoded_ = std::move(chunk);
 }
 
 void PartitionScan::advance_window(const client::FetchedChunk& chunk) {
@@ -148,6 +178,8 @@ void PartitionScan::advance_window(const client::FetchedChunk& chunk) {
     window_offsets_ = std::max<int64_t>(size, 1);
   } else if (window.fetched_bytes < kScanFetchBytesMax / kScanGrowth && buffered_bytes_ <= buffer_bytes_ / 2) {
     window_offsets_ = std::min(size, INT64_MAX / kScanGrowth) * kScanGrowth;
+  } else if (window.fetched_bytes < kScanFetchBytesMax / 2 && buffered_bytes_ <= buffer_bytes_ / 2) {
+    window_offsets_ = std::min(size, INT64_MAX / 2) * 2;
   } else {
     // The next window has the same size. Bytes fetched beyond its end have been scanned already.
     fetch_bytes_ = std::min(fetch_bytes_, window.fetched_bytes + window.fetched_bytes / 8 + kScanFetchBytesMin);
@@ -165,6 +197,7 @@ void PartitionScan::defer_oversized_record() {
   deferred_ = !window_;
   if (!forward()) return drop_oldest();
   position_ = pop(records_, false).offset;
+  drop_undecoded();
 }
 
 void PartitionScan::extend(Offset end) {

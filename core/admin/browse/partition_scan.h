@@ -1,6 +1,8 @@
 // PartitionScan is the part of a RecordScan that belongs to one partition: what to fetch next, and the matching records
 // that have not been returned yet. It does no I/O.
 //
+// A forward scan keeps the fetched bytes that its buffer has no room for, and decodes them later.
+//
 // Fetch only reads forward. A backward scan therefore reads a window of offsets before its position, possibly with
 // several fetches, and returns the window's records in reverse once it is complete.
 //
@@ -30,13 +32,15 @@ class PartitionScan {
   Offset cursor() const;
   bool done() const { return records_.empty() && position_ == stop_; }
   size_t buffered_bytes() const { return buffered_bytes_; }
+  size_t undecoded_bytes() const { return undecoded_ ? undecoded_->records.size() : 0; }
   size_t buffer_bytes() const { return buffer_bytes_; }
   // Call it when the merge waits for this partition. If the merge has emptied the buffer, the buffer doubles, but grows
   // by at most `spare_bytes`.
   void grow_buffer(size_t spare_bytes);
 
+  size_t buffered_records() const { return records_.size(); }
   bool has_record() const { return !records_.empty(); }
-  Record take();  // requires has_record()
+  ScannedRecord take();  // requires has_record()
   // The timestamp of the next record. If that is not known, the timestamp up to which the partition has been scanned.
   std::optional<int64_t> timestamp() const;
 
@@ -44,12 +48,17 @@ class PartitionScan {
   // the merge takes them, because a scan may end before it needs more.
   bool needs_fetch() const;
   // A fetch consists of next_fetch(), add() for each record that it wants() until that returns false, and
-  // finish_fetch().
+  // finish_fetch(). If the partition has an undecoded chunk, that takes the place of the broker's response.
+  const std::optional<client::FetchedChunk>& undecoded() const { return undecoded_; }
   FetchTarget next_fetch();
   bool wants(Offset offset) const { return offset < (forward() ? stop_ : position_); }
-  bool add(const client::ConsumedRecord& record, bool matches);
+  // With kAll, the records share the memory of their batch. A few matches must not keep their batches in memory.
+  enum class Match : uint8_t { kNo, kYes, kAll };
+  bool add(const client::ConsumedRecord& record, Match match);
   void finish_fetch(const client::FetchedChunk& chunk);
 
+  // These bytes will be fetched again.
+  void drop_undecoded() { undecoded_.reset(); }
   // Frees an oversized record. It will be fetched again, and timestamp() still accounts for it.
   void defer_oversized_record();
   bool deferred() const { return deferred_; }
@@ -64,11 +73,13 @@ class PartitionScan {
     Offset next = 0;   // where reading continues
     size_t fetched_bytes = 0;
     bool narrowed = false;
-    std::optional<int64_t> timestamp{};  // of the record at its lower edge
-    std::deque<Record> records{};        // in offset order
+    std::optional<int64_t> timestamp{};   // of the record at its lower edge
+    std::deque<ScannedRecord> records{};  // in offset order
   };
   bool forward() const { return direction_ == Direction::kForward; }
-  Record pop(std::deque<Record>& records, bool oldest);
+  size_t decoded_bytes_wanted() const;
+  ScannedRecord pop(std::deque<ScannedRecord>& records, bool oldest);
+  void keep_undecoded(client::FetchedChunk chunk);
   void drop_oldest();
   void discard_window();
   void advance_window(const client::FetchedChunk& chunk);
@@ -81,8 +92,9 @@ class PartitionScan {
   size_t initial_buffer_bytes_;
   size_t buffer_bytes_;
   size_t fetch_bytes_;
-  std::deque<Record> records_;  // in offset order
-  size_t buffered_bytes_ = 0;   // including the window's records
+  std::optional<client::FetchedChunk> undecoded_;  // forward only; continues at position_
+  std::deque<ScannedRecord> records_;              // in offset order
+  size_t buffered_bytes_ = 0;                      // including the window's records
   std::optional<int64_t> scanned_timestamp_;
   std::optional<Window> window_;
   int64_t window_offsets_;   // the size of the next window

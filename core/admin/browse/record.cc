@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <boost/json.hpp>
 #include <utility>
 
@@ -16,13 +17,15 @@ namespace {
 namespace json = boost::json;
 using NullableBytes = std::optional<std::string>;
 
-json::value bytes_to_json(const std::string& bytes) {
-  std::string repaired;
-  if (!repair_utf8(bytes, repaired)) return json::string(bytes);
-  return json::object{{"base64", to_base64(bytes)}};
+// Writes into `out`, so that the text is copied only once, into the memory of its document.
+void set_bytes(json::value& out, const NullableBytes& bytes) {
+  if (!bytes) return;
+  if (std::string repaired; repair_utf8(*bytes, repaired)) {
+    out.emplace_object()["base64"] = to_base64(*bytes);
+  } else {
+    out = *bytes;
+  }
 }
-
-json::value nullable_to_json(const NullableBytes& bytes) { return bytes ? bytes_to_json(*bytes) : json::value(); }
 
 const char* timestamp_type_name(client::ConsumedRecord::Time type) {
   using enum client::ConsumedRecord::Time;
@@ -76,18 +79,62 @@ AdminResult<std::vector<RecordHeader>> headers_from_json(const json::value& valu
 
 }  // namespace
 
-Record Record::copy_of(const TopicPartition& tp, const client::ConsumedRecord& record) {
-  Record copy{tp.topic, tp.partition, record.offset, record.timestamp, record.time};
-  if (record.has_key) copy.key = as_text(record.key);
-  if (record.has_value) copy.value = as_text(record.value);
-  if (record.view == nullptr) return copy;
-  kafka::HeaderIterator iterator(*record.view);
-  for (kafka::HeaderView header; iterator.next(header);) {
-    RecordHeader& added = copy.headers.emplace_back();
-    added.key = header.key;
-    if (header.has_value) added.value = as_text(header.value);
+ScannedRecord ScannedRecord::view_of(int32_t partition, const client::ConsumedRecord& record) {
+  return {.offset = record.offset,
+          .timestamp_ms = record.timestamp,
+          .partition = partition,
+          .header_count = record.view != nullptr ? record.view->header_count : 0,
+          .timestamp_type = record.time,
+          .has_key = record.has_key,
+          .has_value = record.has_value,
+          .key = record.has_key ? record.key : Bytes(),
+          .value = record.has_value ? record.value : Bytes(),
+          .headers = record.view != nullptr ? record.view->headers : Bytes()};
+}
+
+void ScannedRecord::detach() {
+  Slice copy = Slice::allocate(key.size() + value.size() + headers.size());
+  std::byte* end = copy.mutable_bytes().data();
+  for (Bytes* field : {&key, &value, &headers}) {
+    std::byte* const begin = end;
+    end = std::ranges::copy(*field, begin).out;
+    *field = {begin, end};
   }
+  owner = std::move(copy);
+}
+
+size_t ScannedRecord::bytes() const {
+  return sizeof(Record) + key.size() + value.size() + headers.size() + header_count * sizeof(RecordHeader);
+}
+
+Record Record::copy_of(const TopicPartition& tp, const client::ConsumedRecord& record) {
+  Record copy{tp.topic};
+  copy.assign(ScannedRecord::view_of(tp.partition, record));
   return copy;
+}
+
+void Record::assign(const ScannedRecord& record) {
+  const auto assign_field = [](NullableBytes& field, bool present, Bytes data) {
+    if (present) {
+      field = as_text(data);
+    } else {
+      field.reset();
+    }
+  };
+  partition = record.partition;
+  offset = record.offset;
+  timestamp_ms = record.timestamp_ms;
+  timestamp_type = record.timestamp_type;
+  assign_field(key, record.has_key, record.key);
+  assign_field(value, record.has_value, record.value);
+  headers.resize(static_cast<size_t>(record.header_count));
+  if (headers.empty()) return;
+  kafka::HeaderIterator iterator = record.header_iterator();
+  kafka::HeaderView view;
+  for (auto header = headers.begin(); iterator.next(view); ++header) {
+    header->key = view.key;
+    assign_field(header->value, view.has_value, view.value);
+  }
 }
 
 size_t Record::bytes() const {
@@ -115,11 +162,13 @@ void tag_invoke(json::value_from_tag, json::value& out, const Record& record) {
   fields["offset"] = record.offset;
   fields["timestamp"] = record.timestamp_ms;
   fields["timestamp_type"] = timestamp_type_name(record.timestamp_type);
-  fields["key"] = nullable_to_json(record.key);
-  fields["value"] = nullable_to_json(record.value);
+  set_bytes(fields["key"], record.key);
+  set_bytes(fields["value"], record.value);
   json::array& headers = fields["headers"].emplace_array();
   for (const RecordHeader& header : record.headers) {
-    headers.push_back(json::object{{"key", bytes_to_json(header.key)}, {"value", nullable_to_json(header.value)}});
+    json::object& pair = headers.emplace_back(nullptr).emplace_object();
+    set_bytes(pair["key"], header.key);
+    set_bytes(pair["value"], header.value);
   }
 }
 

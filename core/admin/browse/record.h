@@ -27,6 +27,27 @@ struct RecordHeader {
   bool operator==(const RecordHeader&) const = default;
 };
 
+// A record of a scan. Its fields are views, usually into the fetched bytes.
+struct ScannedRecord {
+  Offset offset = 0;
+  int64_t timestamp_ms = -1;
+  int32_t partition = 0;
+  int32_t header_count = 0;
+  client::ConsumedRecord::Time timestamp_type = client::ConsumedRecord::Time::kNone;
+  bool has_key = false, has_value = false;
+  Bytes key{}, value{}, headers{};
+  Slice owner{};  // keeps the views valid; if it is empty, they end with the ConsumedRecord
+
+  static ScannedRecord view_of(int32_t partition, const client::ConsumedRecord& record);
+  // Copies the fields, so that the record keeps nothing else in memory.
+  void detach();
+  kafka::HeaderIterator header_iterator() const {
+    return kafka::HeaderIterator({.header_count = header_count, .headers = headers});
+  }
+  // About the bytes() of its Record.
+  size_t bytes() const;
+};
+
 struct Record {
   std::string topic{};
   int32_t partition = 0;
@@ -39,6 +60,8 @@ struct Record {
   std::vector<RecordHeader> headers{};
 
   static Record copy_of(const TopicPartition& tp, const client::ConsumedRecord& record);
+  // Replaces everything but the topic, and reuses the memory of the key and the value.
+  void assign(const ScannedRecord& record);
   // The approximate memory that the record occupies. Byte limits on results use this size.
   size_t bytes() const;
 };

@@ -21,6 +21,10 @@ constexpr int kRegexProgramSizeMax = 5000;
 class RecordFilter::Matcher {
  public:
   explicit Matcher(RecordCondition condition) : condition_(std::move(condition)) {
+    const bool is_literal = std::ranges::all_of(
+        condition_.text, [](char c) { return c > 0 && !std::string_view(R"(\.+*?()|[]{}^$)").contains(c); });
+    if (condition_.match == RecordCondition::Match::kRegex && is_literal)
+      condition_.match = RecordCondition::Match::kContains;
     const bool is_regex = condition_.match == RecordCondition::Match::kRegex;
     if (!is_regex && !condition_.ignore_case) return;
     RE2::Options options;
@@ -89,6 +93,12 @@ AdminResult<RecordFilter> RecordFilter::compile(std::vector<RecordCondition> con
   return filter;
 }
 
+RecordFilter RecordFilter::except(bool (*is_exempt)(const client::ConsumedRecord&)) const {
+  RecordFilter wider = *this;
+  wider.is_exempt_ = is_exempt;
+  return wider;
+}
+
 size_t RecordFilter::cost_per_byte() const {
   size_t cost = 1;
   for (const auto& matcher : matchers_) cost += matcher->cost_per_byte();
@@ -98,7 +108,8 @@ size_t RecordFilter::cost_per_byte() const {
 bool RecordFilter::accepts(const client::ConsumedRecord& record) const {
   if (times_.since_ms && record.timestamp < *times_.since_ms) return false;
   if (times_.until_ms && record.timestamp >= *times_.until_ms) return false;
-  return std::ranges::all_of(matchers_, [&](const auto& matcher) { return matcher->accepts(record); });
+  return std::ranges::all_of(matchers_, [&](const auto& matcher) { return matcher->accepts(record); }) ||
+         (is_exempt_ != nullptr && is_exempt_(record));
 }
 
 }  // namespace kz::admin

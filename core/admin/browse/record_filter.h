@@ -45,6 +45,9 @@ class RecordFilter {
   // an expression is invalid or too complex, and with kInvalidArgument if a limit is exceeded.
   static AdminResult<RecordFilter> compile(std::vector<RecordCondition> conditions, TimeRange times = {});
 
+  // Returns a filter that does not apply the conditions to the records for which `is_exempt` is true.
+  RecordFilter except(bool (*is_exempt)(const client::ConsumedRecord&)) const;
+
   bool accepts(const client::ConsumedRecord& record) const;
   bool accepts_all() const { return matchers_.empty() && !times_.since_ms && !times_.until_ms; }
   // The number of steps that accepts() takes for each byte in the worst case, at least 1. A step takes about 10 ns.
@@ -54,6 +57,7 @@ class RecordFilter {
   class Matcher;
   std::vector<std::shared_ptr<const Matcher>> matchers_;
   TimeRange times_;
+  bool (*is_exempt_)(const client::ConsumedRecord&) = nullptr;
 };
 
 }  // namespace kz::admin

@@ -15,6 +15,7 @@
 #include "core/admin/browse/topic_offsets.h"
 #include "core/admin/partition_fetcher.h"
 #include "core/admin/retries.h"
+#include "core/admin/run_all.h"
 #include "core/base/saturating_add.h"
 
 namespace kz::admin {
@@ -25,6 +26,7 @@ constexpr Duration kScanRetryBackoff = ms(100);
 constexpr Duration kBusyPollInterval = ms(20);
 constexpr Duration kIdlePollInterval = ms(200);
 constexpr Duration kNewPartitionsInterval = ms(5000);
+constexpr Duration kYieldInterval = ms(10);
 constexpr Duration kLeftOutInterval = ms(1000);
 // Offset lookups that take this long have probably waited for a failover, which makes the scan's metadata stale.
 constexpr Duration kSlowLookupTime = ms(500);
@@ -43,27 +45,34 @@ class RecordScan::Impl {
         opened_ms_(client.now().wall_ms) {}
 
   Task<AdminResult<void>> find_ranges();
-  Task<AdminResult<std::vector<Record>>> next(RecordLimits limits);
+  Task<AdminResult<std::vector<ScannedRecord>>> next(RecordLimits limits);
 
  private:
   friend class RecordScan;
 
+  struct Memory {
+    size_t decoded_bytes = 0, undecoded_bytes = 0;
+  };
+  Memory memory() const;
   bool forward() const { return options_.direction == Direction::kForward; }
   bool at_stop() const { return std::ranges::all_of(partitions_, &PartitionScan::done); }
   const client::Partitions& topic_partitions() const {
     return fetcher_.metadata().at(options_.selection.topic).partitions;
   }
-  bool precedes(const PartitionScan* a, const PartitionScan* b) const;
+  using MergeKey = std::pair<int64_t, int32_t>;
+  MergeKey merge_key(const PartitionScan& partition) const;
   Task<AdminResult<OffsetsByPartition>> look_up(std::vector<TopicPartition> partitions, int64_t timestamp,
                                                 bool read_committed);
   Task<AdminResult<OffsetsByPartition>> resolve(LogPosition position, std::vector<TopicPartition> partitions,
                                                 const OffsetsByPartition& first, const OffsetsByPartition& end);
   Offset unresolved_start(int32_t partition) const;
-  std::vector<Record> take(RecordLimits limits);
+  std::vector<ScannedRecord> take(RecordLimits limits);
   void add_new_partitions();
   Task<void> resume_left_out();
   std::vector<PartitionScan*> plan_round(bool poll);
   Task<AdminResult<void>> fetch_round();
+  Task<AdminResult<void>> decode_kept(std::vector<PartitionScan*> wanted);
+  Task<AdminResult<void>> fill(PartitionScan& partition, client::FetchedChunk chunk, bool blocks_merge, Memory& used);
   Task<AdminResult<void>> decode(PartitionScan& partition, client::FetchedChunk chunk);
   Task<AdminResult<bool>> skip_expired(std::vector<PartitionScan*> partitions);
   Task<AdminResult<void>> back_off(TopicPartition tp, kafka::ErrorCode code);
@@ -83,18 +92,18 @@ class RecordScan::Impl {
   bool idle_ = false;  // the last poll found no new offsets
   TimePoint partitions_checked_;
   TimePoint left_out_checked_;
+  TimePoint yield_at_;                      // decoding returns to the executor when this has passed
   int64_t opened_ms_;                       // since the Unix epoch
   std::optional<Retries> retries_;          // from the first failed round until one succeeds
   std::optional<TimePoint> unknown_since_;  // since when the failed rounds have not found the topic
 };
 
-// The merge order. A partition about which nothing is known comes first, because it could have the next record.
-bool RecordScan::Impl::precedes(const PartitionScan* a, const PartitionScan* b) const {
-  const std::optional<int64_t> time_a = a->timestamp(), time_b = b->timestamp();
-  if (time_a.has_value() != time_b.has_value()) return !time_a;
-  const auto key_a = std::pair(time_a.value_or(0), a->partition().partition);
-  const auto key_b = std::pair(time_b.value_or(0), b->partition().partition);
-  return forward() ? key_a < key_b : key_b < key_a;
+// The merge takes the lowest key first. A partition about which nothing is known could have the next record.
+RecordScan::Impl::MergeKey RecordScan::Impl::merge_key(const PartitionScan& partition) const {
+  const std::optional<int64_t> time = partition.timestamp();
+  const int32_t index = partition.partition().partition;
+  if (!time) return {INT64_MIN, INT32_MIN + (forward() ? index : INT32_MAX - index)};
+  return forward() ? MergeKey{*time, index} : MergeKey{~*time, INT32_MAX - index};
 }
 
 Task<AdminResult<OffsetsByPartition>> RecordScan::Impl::look_up(std::vector<TopicPartition> partitions,
@@ -154,13 +163,17 @@ Task<AdminResult<void>> RecordScan::Impl::find_ranges() {
     if (selected.empty() || selected.contains(entry.first)) all.push_back({selection.topic, entry.first});
   }
   const TimePoint began = client_.now().mono;
-  // The high watermark is read first, so that records that arrive meanwhile do not count as held back.
-  KZ_CO_TRY(const OffsetsByPartition first, co_await look_up(all, offset_spec::kEarliest, false));
-  KZ_CO_TRY(const OffsetsByPartition high_watermarks, co_await look_up(all, offset_spec::kLatest, false));
-  OffsetsByPartition end = high_watermarks;
-  if (selection.read_committed) {
-    KZ_CO_TRY(end, co_await look_up(all, offset_spec::kLatest, true));
+  // The high watermark is requested first, so that records that arrive meanwhile do not count as held back.
+  std::vector<Task<AdminResult<OffsetsByPartition>>> lookups;
+  lookups.push_back(look_up(all, offset_spec::kEarliest, false));
+  lookups.push_back(look_up(all, offset_spec::kLatest, false));
+  if (selection.read_committed) lookups.push_back(look_up(all, offset_spec::kLatest, true));
+  std::vector<AdminResult<OffsetsByPartition>> found = co_await run_all(client_, std::move(lookups));
+  for (AdminResult<OffsetsByPartition>& offsets : found) {
+    KZ_CO_RETURN_IF_ERROR(offsets);
+    std::erase_if(*offsets, [this](const auto& entry) { return left_out_.contains(entry.first); });
   }
+  const OffsetsByPartition &first = *found[0], &high_watermarks = *found[1], &end = *found.back();
   LogPosition from = options_.start.value_or(forward() ? LogPosition::beginning() : LogPosition::end());
   LogPosition to = options_.stop.value_or(forward() ? LogPosition::end() : LogPosition::beginning());
   KZ_CO_TRY(const OffsetsByPartition start, co_await resolve(std::move(from), all, first, end));
@@ -184,30 +197,40 @@ Task<AdminResult<void>> RecordScan::Impl::find_ranges() {
 }
 
 // Merges the buffered records, up to the point where a partition must be fetched first.
-std::vector<Record> RecordScan::Impl::take(RecordLimits limits) {
-  std::vector<PartitionScan*> heap;
+std::vector<ScannedRecord> RecordScan::Impl::take(RecordLimits limits) {
+  using Entry = std::pair<MergeKey, PartitionScan*>;
+  std::vector<Entry> heap;
+  size_t buffered = 0;
   for (PartitionScan& partition : partitions_) {
-    if (!partition.done()) heap.push_back(&partition);
+    if (!partition.done()) heap.emplace_back(merge_key(partition), &partition);
+    buffered += partition.buffered_records();
   }
-  const auto follows = [this](const PartitionScan* a, const PartitionScan* b) { return precedes(b, a); };
-  std::make_heap(heap.begin(), heap.end(), follows);
-  std::vector<Record> records;
+  std::ranges::make_heap(heap, std::greater(), &Entry::first);
+  std::vector<ScannedRecord> records;
+  records.reserve(std::min({buffered, limits.records, limits.bytes / sizeof(Record) + 1}));
   size_t bytes = 0;
-  while (!heap.empty() && heap.front()->has_record() && records.size() < limits.records && bytes < limits.bytes) {
-    std::pop_heap(heap.begin(), heap.end(), follows);
-    bytes += records.emplace_back(heap.back()->take()).bytes();
-    if (heap.back()->done()) {
+  const auto can_take = [&](const PartitionScan* partition) {
+    return partition->has_record() && records.size() < limits.records && bytes < limits.bytes;
+  };
+  while (!heap.empty() && can_take(heap.front().second)) {
+    std::ranges::pop_heap(heap, std::greater(), &Entry::first);
+    auto& [key, partition] = heap.back();
+    do {
+      bytes += records.emplace_back(partition->take()).bytes();
+      key = merge_key(*partition);
+    } while (can_take(partition) && (heap.size() == 1 || key < heap.front().first));
+    if (partition->done()) {
       heap.pop_back();
     } else {
-      std::push_heap(heap.begin(), heap.end(), follows);
+      std::ranges::push_heap(heap, std::greater(), &Entry::first);
     }
   }
   return records;
 }
 
-Task<AdminResult<std::vector<Record>>> RecordScan::Impl::next(RecordLimits limits) {
+Task<AdminResult<std::vector<ScannedRecord>>> RecordScan::Impl::next(RecordLimits limits) {
   co_await client_.sleep(Duration::zero());  // a caller's loop must not keep the executor busy
-  std::vector<Record> records = take(limits);
+  std::vector<ScannedRecord> records = take(limits);
   if (!records.empty() || (at_stop() && !options_.follow)) co_return std::move(records);
   KZ_CO_RETURN_IF_ERROR(co_await fetch_round());
   co_return take(limits);
@@ -265,7 +288,7 @@ std::vector<PartitionScan*> RecordScan::Impl::plan_round(bool poll) {
     if (poll || partition.needs_fetch()) wanted.push_back(&partition);
   }
   if (wanted.empty()) return wanted;
-  std::ranges::sort(wanted, [this](const PartitionScan* a, const PartitionScan* b) { return precedes(a, b); });
+  std::ranges::sort(wanted, {}, [this](const PartitionScan* partition) { return merge_key(*partition); });
   PartitionScan* const blocking = wanted.front();
   blocking->grow_buffer(spare_bytes);
   std::erase_if(wanted, [&](const PartitionScan* p) { return p->deferred() && p != blocking; });
@@ -282,15 +305,19 @@ Task<AdminResult<void>> RecordScan::Impl::fetch_round() {
     co_await resume_left_out();
     if (partitions_.empty()) co_return AdminResult<void>();
   }
-  const std::vector<PartitionScan*> wanted = plan_round(poll);
+  std::vector<PartitionScan*> wanted = plan_round(poll);
   if (wanted.empty()) co_return AdminResult<void>();
   const PartitionScan* const blocking = wanted.front();
+  const bool has_bytes = blocking->undecoded().has_value();
+  std::erase_if(wanted, [&](const PartitionScan* p) { return p->undecoded().has_value() != has_bytes; });
+  if (has_bytes) co_return co_await decode_kept(std::move(wanted));
   std::vector<FetchTarget> targets;
   for (PartitionScan* partition : wanted) targets.push_back(partition->next_fetch());
   KZ_CO_TRY(std::vector<FetchOutcome> outcomes, co_await fetcher_.fetch(std::move(targets), options_.buffer_bytes));
 
-  size_t buffered = 0;
-  for (const PartitionScan& partition : partitions_) buffered += partition.buffered_bytes();
+  Memory used = memory();
+  size_t fetched_bytes = 0;
+  for (const FetchOutcome& outcome : outcomes) fetched_bytes += outcome.chunk.records.size();
   std::optional<std::pair<TopicPartition, kafka::ErrorCode>> failure;
   std::vector<PartitionScan*> out_of_range;
   if (poll) {
@@ -320,13 +347,9 @@ Task<AdminResult<void>> RecordScan::Impl::fetch_round() {
       // The high watermark of a new leader may still be behind.
       failure.emplace(partition.partition(), kafka::ErrorCode::kOffsetNotAvailable);
     }
-    const bool needed_now = &partition == blocking && partition.deferred();
-    buffered -= partition.buffered_bytes();
-    KZ_CO_RETURN_IF_ERROR(co_await decode(partition, std::move(outcome.chunk)));
-    if (!needed_now && buffered + partition.buffered_bytes() > 2 * options_.buffer_bytes) {
-      partition.defer_oversized_record();
-    }
-    buffered += partition.buffered_bytes();
+    // A partition that waits for the merge would keep the whole response in memory.
+    if (outcome.chunk.records.size() < fetched_bytes / 4) outcome.chunk.records = outcome.chunk.records.detach();
+    KZ_CO_RETURN_IF_ERROR(co_await fill(partition, std::move(outcome.chunk), &partition == blocking, used));
   }
   if (!out_of_range.empty()) {
     const TopicPartition tp = out_of_range.front()->partition();
@@ -341,7 +364,41 @@ Task<AdminResult<void>> RecordScan::Impl::fetch_round() {
   co_return AdminResult<void>();
 }
 
-// Works on a copy of the partition, so that the task may be destroyed while a slice runs.
+Task<AdminResult<void>> RecordScan::Impl::decode_kept(std::vector<PartitionScan*> wanted) {
+  Memory used = memory();
+  for (PartitionScan* partition : wanted) {
+    partition->next_fetch();
+    KZ_CO_RETURN_IF_ERROR(co_await fill(*partition, *partition->undecoded(), partition == wanted.front(), used));
+  }
+  co_return AdminResult<void>();
+}
+
+RecordScan::Impl::Memory RecordScan::Impl::memory() const {
+  Memory used;
+  for (const PartitionScan& partition : partitions_) {
+    used.decoded_bytes += partition.buffered_bytes();
+    used.undecoded_bytes += partition.undecoded_bytes();
+  }
+  return used;
+}
+
+// Decodes the chunk and updates `used`. Records and batches that exceed the shares of many partitions do not all fit,
+// so some are fetched again when the merge needs them.
+Task<AdminResult<void>> RecordScan::Impl::fill(PartitionScan& partition, client::FetchedChunk chunk, bool blocks_merge,
+                                               Memory& used) {
+  const bool needed_now = blocks_merge && partition.deferred();
+  used.decoded_bytes -= partition.buffered_bytes();
+  used.undecoded_bytes -= partition.undecoded_bytes();
+  KZ_CO_RETURN_IF_ERROR(co_await decode(partition, std::move(chunk)));
+  const size_t bytes_max = 2 * options_.buffer_bytes;
+  if (!needed_now && used.decoded_bytes + partition.buffered_bytes() > bytes_max) partition.defer_oversized_record();
+  if (used.undecoded_bytes > 0 && used.undecoded_bytes + partition.undecoded_bytes() > bytes_max)
+    partition.drop_undecoded();
+  used.decoded_bytes += partition.buffered_bytes();
+  used.undecoded_bytes += partition.undecoded_bytes();
+  co_return AdminResult<void>();
+}
+
 Task<AdminResult<void>> RecordScan::Impl::decode(PartitionScan& partition, client::FetchedChunk chunk) {
   if (chunk.records.empty()) {
     partition.finish_fetch(chunk);
@@ -353,11 +410,14 @@ Task<AdminResult<void>> RecordScan::Impl::decode(PartitionScan& partition, clien
     if (selection_->run_slice) {
       co_await selection_->run_slice(slice);
     } else {
-      co_await client_.sleep(Duration::zero());
+      if (const TimePoint now = client_.calls().client().executor().clock(); now >= yield_at_) {
+        yield_at_ = now + kYieldInterval;
+        co_await client_.sleep(Duration::zero());
+      }
       slice();
     }
   }
-  partition = std::move(scan->partition);
+  if (scan->copy) partition = std::move(*scan->copy);
   reader_ = std::move(scan->reader);
   progress_.records_scanned += scan->records_scanned;
   progress_.bytes_scanned += scan->bytes_scanned;
@@ -424,7 +484,16 @@ Task<AdminResult<std::unique_ptr<RecordScan>>> RecordScan::open(Client& client, 
   co_return std::unique_ptr<RecordScan>(new RecordScan(std::move(impl)));
 }
 
-Task<AdminResult<std::vector<Record>>> RecordScan::next(RecordLimits limits) { return impl_->next(limits); }
+Task<AdminResult<std::vector<ScannedRecord>>> RecordScan::next_views(RecordLimits limits) {
+  return impl_->next(limits);
+}
+
+Task<AdminResult<std::vector<Record>>> RecordScan::next(RecordLimits limits) {
+  KZ_CO_TRY(const std::vector<ScannedRecord> views, co_await impl_->next(limits));
+  std::vector<Record> records(views.size(), Record{impl_->options_.selection.topic});
+  for (size_t i = 0; i < views.size(); ++i) records[i].assign(views[i]);
+  co_return std::move(records);
+}
 
 bool RecordScan::done() const { return !impl_->options_.follow && impl_->at_stop(); }
 

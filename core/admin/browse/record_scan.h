@@ -52,7 +52,7 @@ struct ScanOptions {
   // applies only when the scan is opened, and such a partition is read as soon as it returns. It is still an error if
   // no partition can be read for another reason than being offline.
   bool skip_unavailable = false;
-  // The scan holds about three times this much at most, plus one record batch.
+  // The scan holds about four times this much at most, plus one record batch.
   size_t buffer_bytes = size_t{4} << 20;
 };
 
@@ -88,6 +88,8 @@ class RecordScan {
   // Leader changes and lost connections are retried for the client's API timeout. Only one call may run at a time.
   // Destroying the task loses no record, and the scan remains usable after that and after an error.
   Task<AdminResult<std::vector<Record>>> next(RecordLimits limits);
+  // The same without copies. The records stay valid after the scan.
+  Task<AdminResult<std::vector<ScannedRecord>>> next_views(RecordLimits limits);
   // Whether all records have been returned. Never true while following.
   bool done() const;
   // Whether the scan has already found a record that next() has not returned.

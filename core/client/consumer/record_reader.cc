@@ -119,7 +119,9 @@ Fallible<void> RecordReader::read(const FetchedChunk& chunk, const std::function
              .key = record.key,
              .value = record.value,
              .view = &record,
-             .leader_epoch = batch.leader_epoch()};
+             .leader_epoch = batch.leader_epoch(),
+             .batch_body = &*body,
+             .ends_batch = records.position() == body->data() + body->size()};
       if (!each(out)) return {};
     }
     if (const Status ok = records.status(); !ok)

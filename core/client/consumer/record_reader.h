@@ -37,6 +37,8 @@ struct ConsumedRecord {
   Bytes value;
   const kafka::RecordView* view = nullptr;  // for headers; null for magic 0 and 1, which have none
   LeaderEpoch leader_epoch = -1;            // -1 = unknown
+  const Slice* batch_body = nullptr;        // what the views point into; null for magic 0 and 1
+  bool ends_batch = true;
 };
 
 class RecordReader {

@@ -75,6 +75,7 @@ struct BrowseFixture {
   std::vector<FakeLog> logs;
   kafka::ErrorCode fetch_error = kafka::ErrorCode::kNone;
   int fetches = 0;
+  size_t fetched_bytes = 0;
   int fetch_batches_max = INT32_MAX;  // per partition
 
   explicit BrowseFixture(int32_t partitions) : logs(static_cast<size_t>(partitions)) {
@@ -144,6 +145,7 @@ struct BrowseFixture {
         if (bytes.size() < limit) bytes += batch.text().substr(0, limit - bytes.size());
       }
       total += bytes.size();
+      fetched_bytes += bytes.size();
       p.records = Slice::copy_of(bytes);
       for (const FakeLog::Aborted& a : partition.aborted) {
         if (a.marker >= wanted.fetch_offset) p.aborted_transactions->push_back({a.producer_id, a.first});

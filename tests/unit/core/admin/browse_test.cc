@@ -199,6 +199,29 @@ TEST_CASE("the partitions of a merge are refilled together") {
   }
 }
 
+TEST_CASE("a scan fetches a batch once, although its records exceed the partition's buffer") {
+  for (const kafka::Codec codec : {kafka::Codec::kNone, kafka::Codec::kZstd}) {
+    BrowseFixture f(20);
+    size_t stored_bytes = 0;
+    for (FakeLog& log : f.logs) {
+      for (int64_t batch = 0; batch < 4; ++batch) {
+        std::vector<FakeLog::Entry> records;
+        for (int64_t i = 0; i < 300; ++i) records.push_back({i, 300 * batch + i, "x"});
+        log.append(std::move(records), {.codec = codec});
+        stored_bytes += log.batches.back().size();
+      }
+    }
+    const ScanOptions options{.selection = {.topic = "t"}, .buffer_bytes = 20 << 14};
+    const auto scan = f.run(RecordScan::open(*f.admin, options)).value();
+    std::vector<ScannedRecord> all;
+    while (!scan->done()) std::ranges::move(f.run(scan->next_views({})).value(), std::back_inserter(all));
+    CHECK(all.size() == 20 * 1200);
+    CHECK(std::ranges::all_of(all, [](const ScannedRecord& record) { return as_text(record.value) == "x"; }));
+    CHECK(std::ranges::is_sorted(all, {}, &ScannedRecord::timestamp_ms));
+    CHECK(f.fetched_bytes == stored_bytes);
+  }
+}
+
 TEST_CASE("an empty topic needs no fetch, and a missing topic or partition is an error") {
   BrowseFixture f(3);
   const auto page = f.run(read_page(*f.admin, {.selection = {.topic = "t"}})).value();
