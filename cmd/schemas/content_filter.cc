@@ -72,6 +72,14 @@ admin::AdminResult<void> ContentFilter::add(admin::RecordCondition condition) {
   return {};
 }
 
+void ContentFilter::add(schema::FieldCondition condition) {
+  if (const schema::FieldPath& path = condition.path(); !path.of_key()) {
+    needs_whole_value_ = needs_whole_value_ || path.first_name() == nullptr;
+    if (!needs_whole_value_) value_members_.push_back(*path.first_name());
+  }
+  fields_.push_back(std::move(condition));
+}
+
 Fallible<FilterResult> ContentFilter::accepts(const SelectedRecord& record) const {
   using enum admin::RecordCondition::Field;
   const admin::Record& stored = record.stored;
@@ -96,6 +104,7 @@ Fallible<FilterResult> ContentFilter::accepts(const SelectedRecord& record) cons
     result = failure((value_unknown ? decoded.value : decoded.key).error->message);
   }
   schema::RecordFields json = record.fields();
+  if (!needs_whole_value_) json.limit_value_to(value_members_);
   for (const schema::FieldCondition& field : fields_) {
     if (const auto known = record.check_schema_of(field.path()); !known) {
       result = std::unexpected(known.error());

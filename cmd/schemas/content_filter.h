@@ -39,7 +39,7 @@ class ContentFilter {
  public:
   // Fails like RecordFilter::compile().
   admin::AdminResult<void> add(admin::RecordCondition condition);
-  void add(schema::FieldCondition condition) { fields_.push_back(std::move(condition)); }
+  void add(schema::FieldCondition condition);
 
   bool empty() const { return texts_.empty() && fields_.empty(); }
   // Fails if the result depends on a schema that was not obtained.
@@ -50,6 +50,8 @@ class ContentFilter {
  private:
   std::vector<std::pair<admin::RecordCondition::Field, admin::RecordFilter>> texts_;
   std::vector<schema::FieldCondition> fields_;
+  std::vector<std::string> value_members_;  // those that the fields start with
+  bool needs_whole_value_ = false;
 };
 
 }  // namespace kz::cmd

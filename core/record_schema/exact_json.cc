@@ -22,6 +22,7 @@ class JsonBuilder {
   static constexpr size_t max_array_size = kItemsMax, max_object_size = kItemsMax;
   static constexpr size_t max_string_size = SIZE_MAX, max_key_size = SIZE_MAX;
 
+  explicit JsonBuilder(std::span<const std::string> members) : members_(members) {}
   Json take_root() { return std::move(open_.front().items.front()); }
 
   bool on_document_begin(Code&) { return true; }
@@ -31,7 +32,14 @@ class JsonBuilder {
   bool on_array_end(size_t, Code& code) { return close(code); }
   bool on_object_end(size_t, Code& code) { return close(code); }
   bool on_key_part(Text part, size_t, Code&) { return append(name_, part); }
-  bool on_key(Text part, size_t, Code&) { return append(name_, part); }
+  bool on_key(Text part, size_t, Code&) {
+    append(name_, part);
+    if (open_.size() == 2 && !members_.empty() && !skips_ && !std::ranges::contains(members_, name_)) {
+      skips_ = true;
+      name_.clear();
+    }
+    return true;
+  }
   bool on_string_part(Text part, size_t, Code&) { return append(text_, part); }
   bool on_string(Text part, size_t, Code& code) { return scalar(Json::Kind::kString, part, code); }
   bool on_number_part(Text part, Code&) { return append(text_, part); }
@@ -44,20 +52,34 @@ class JsonBuilder {
   bool on_comment(Text, Code&) { return true; }
 
  private:
-  static bool append(std::string& to, Text part) {
-    to.append(part.data(), part.size());
+  bool append(std::string& to, Text part) const {
+    if (!skips_) to.append(part.data(), part.size());
+    return true;
+  }
+  // Call at the end of a value that is skipped.
+  bool end_skipped() {
+    skips_ = skipped_depth_ > 0;
     return true;
   }
   bool open(Json::Kind kind) {
+    if (skips_) {
+      ++skipped_depth_;
+      return true;
+    }
     open_.push_back({kind, std::exchange(name_, {})});
     return true;
   }
   bool close(Code& code) {
+    if (skips_) {
+      --skipped_depth_;
+      return end_skipped();
+    }
     Json value = std::move(open_.back());
     open_.pop_back();
     return add(std::move(value), code);
   }
   bool scalar(Json::Kind kind, Text part, Code& code) {
+    if (skips_) return end_skipped();
     append(text_, part);
     return add({kind, std::exchange(name_, {}), std::exchange(text_, {})}, code);
   }
@@ -70,6 +92,9 @@ class JsonBuilder {
   std::vector<Json> open_{1};  // a holder of the root, then the arrays and objects that have not ended
   std::string name_, text_;
   size_t count_ = 0;
+  std::span<const std::string> members_;
+  bool skips_ = false;  // the current member of the root is not among them
+  int skipped_depth_ = 0;
 };
 
 void append_json(std::string& out, const Json& value) {
@@ -110,10 +135,11 @@ bool prepend_step(FieldError& error, const std::string& step) {
 }
 
 // Sets `used` to the number of bytes before the error.
-Fallible<Json> parse_json_with(boost::json::parse_options options, std::string_view text, size_t& used) {
+Fallible<Json> parse_json_with(boost::json::parse_options options, std::string_view text, size_t& used,
+                               std::span<const std::string> members = {}) {
   using enum boost::json::error;
   options.max_depth = 3 * kDepthMax;
-  boost::json::basic_parser<JsonBuilder> parser(options);
+  boost::json::basic_parser<JsonBuilder> parser(options, members);
   boost::system::error_code code;
   used = parser.write_some(false, text.data(), text.size(), code);
   if (!code && used < text.size()) code = extra_data;
@@ -125,9 +151,9 @@ Fallible<Json> parse_json_with(boost::json::parse_options options, std::string_v
 
 }  // namespace
 
-Fallible<Json> Json::parse(std::string_view text) {
+Fallible<Json> Json::parse(std::string_view text, std::span<const std::string> members) {
   size_t used = 0;
-  return parse_json_with({}, text, used);
+  return parse_json_with({}, text, used, members);
 }
 
 Fallible<Json> Json::parse_schema(std::string_view text) {

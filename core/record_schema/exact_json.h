@@ -2,6 +2,7 @@
 // 12345678901234567890.12 to a double. Also the helpers that the decoders use to write JSON. Pure functions.
 #pragma once
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,8 +20,9 @@ struct Json {
   std::vector<Json> items{};  // the elements or members, in order
   bool names_branch = false;  // the object is {"BRANCH": value} of an Avro union; see Codec::mark_branches()
 
-  // Applies kItemsMax, and allows the depth that a schema of kDepthMax needs.
-  static Fallible<Json> parse(std::string_view text);
+  // Applies kItemsMax, and allows the depth that a schema of kDepthMax needs. If `members` are given and the text is an
+  // object, its other members are checked and left out.
+  static Fallible<Json> parse(std::string_view text, std::span<const std::string> members = {});
   // Also accepts a byte order mark, and comments as Avro's parser for Java does. An error has the line.
   static Fallible<Json> parse_schema(std::string_view text);
 

@@ -67,7 +67,9 @@ const Json& RecordFields::root(bool of_key) {
   auto& [text, codec, json, readable] = of_key ? key_ : value_;
   if (json) return *json;
   if (text) text = without_byte_order_mark(*text);
-  auto parsed = Json::parse(text.value_or("null"));
+  // A codec finds the branches of unions by the positions of the members.
+  auto parsed =
+      Json::parse(text.value_or("null"), of_key || codec != nullptr ? std::span<const std::string>() : value_members_);
   if (!parsed && (text->contains("NaN") || text->contains("Infinity")))
     parsed = Json::parse(with_quoted_non_numbers(*text));
   if (!parsed && starts_like_an_object(*text))

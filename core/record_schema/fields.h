@@ -25,6 +25,9 @@ class RecordFields {
   RecordFields(std::optional<std::string_view> key, std::optional<std::string_view> value,
                const Codec* key_codec = nullptr, const Codec* value_codec = nullptr)
       : key_{key, key_codec}, value_{value, value_codec} {}
+  // Promises that all paths into the value start with one of these names, which saves work. They must outlive this
+  // object.
+  void limit_value_to(std::span<const std::string> members) { value_members_ = members; }
   const Json& root(bool of_key);
   // Fails if the text starts like an object, or an array of them, but is not JSON. Its fields are then unknown.
   Fallible<void> check(bool of_key);
@@ -37,6 +40,7 @@ class RecordFields {
     Fallible<void> readable{};
   };
   Part key_, value_;
+  std::span<const std::string> value_members_;
 };
 
 class FieldPath {
@@ -47,6 +51,8 @@ class FieldPath {
 
   bool of_key() const { return of_key_; }
   bool is_whole() const { return steps_.empty(); }
+  // Null unless the first step is a name.
+  const std::string* first_name() const { return steps_.empty() ? nullptr : std::get_if<std::string>(&steps_[0]); }
   // The results point into `record`.
   std::vector<const Json*> select(RecordFields& record) const;
   // For a column: a string without quotes, other values as JSON, several values as an array, and none as "".

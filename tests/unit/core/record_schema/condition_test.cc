@@ -43,6 +43,16 @@ TEST_CASE("A time is never ordered as text against something else") {
   CHECK(judge_condition("id = 5", "\xEF\xBB\xBF{\"id\":5}") == "yes");
 }
 
+TEST_CASE("Members that are not wanted are checked and left out") {
+  const std::vector<std::string> wanted{"b", "d"};
+  const auto kept = [&](std::string_view text) {
+    return Json::parse(text, wanted).transform(&Json::serialize).value_or("error");
+  };
+  CHECK(kept(R"({"a":{"b":[1,{"d":"x\n"}]},"b":{"a":2},"c":"text","d":[],"e":null})") == R"({"b":{"a":2},"d":[]})");
+  CHECK(kept(R"([{"a":1}])") == R"([{"a":1}])");
+  CHECK(kept(R"({"b":1,"a":[1,]})") == "error");
+}
+
 TEST_CASE("Times in any two zones have the order of their instants") {
   std::mt19937_64 random(1);
   const auto in_some_zone = [&](int64_t time_ms) {
