@@ -1,6 +1,9 @@
 #include "cmd/kafka_client/client_session.h"
 
 #include <malloc.h>
+
+#include <mutex>
+
 #include "cmd/process/local_sockets.h"
 #include "cmd/process/wait_policy.h"
 
@@ -11,11 +14,20 @@ namespace {
 // that memory, and a low mmap threshold returns large blocks to the system. Tools allocate too rarely for contention.
 void share_memory_among_threads() {
   constexpr int kLargeBlock = 64 << 10;
-  ::mallopt(M_ARENA_MAX, 1);
-  ::mallopt(M_MMAP_THRESHOLD, kLargeBlock);
+  static std::once_flag once;  // a later session must not undo keep_freed_memory()
+  std::call_once(once, [] {
+    ::mallopt(M_ARENA_MAX, 1);
+    ::mallopt(M_MMAP_THRESHOLD, kLargeBlock);
+  });
 }
 
 }  // namespace
+
+void keep_freed_memory() {
+  share_memory_among_threads();
+  ::mallopt(M_MMAP_THRESHOLD, 32 << 20);
+  ::mallopt(M_TRIM_THRESHOLD, 256 << 20);
+}
 
 net::ConnectorOptions connector_options(const ClientConfig& config) {
   net::ConnectorOptions o;

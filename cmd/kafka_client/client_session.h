@@ -20,6 +20,10 @@ namespace kz::cmd {
 // The socket and TLS options of a configuration that has passed check().
 net::ConnectorOptions connector_options(const ClientConfig& config);
 
+// For a tool that moves many records. If malloc returned the memory of each batch or response to the system, the kernel
+// would have to zero the pages again for the next one.
+void keep_freed_memory();
+
 // The KafkaClient may only be used on the reactor. Create and destroy anything built on it with runtime().on_reactor(),
 // and destroy it before the session.
 class ClientSession {

@@ -1,10 +1,8 @@
 #include "cmd/kafka/records/consume.h"
 
 #include <fmt/format.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <cstdio>
 #include <string>
 #include <utility>
 
@@ -12,7 +10,7 @@
 #include "cmd/kafka/common/left_out.h"
 #include "cmd/kafka/common/time_argument.h"
 #include "cmd/kafka/records/consume_group.h"
-#include "cmd/kafka/records/record_printer.h"
+#include "cmd/kafka/records/consume_scan.h"
 #include "cmd/kafka_client/client_keys.h"
 #include "cmd/kafka_client/grant_hint.h"
 #include "cmd/process/end_signal.h"
@@ -20,9 +18,6 @@
 #include "cmd/process/wall_clock.h"
 #include "cmd/tool/tool.h"
 #include "core/admin/browse/record_scan.h"
-#include "core/base/saturating_add.h"
-#include "core/kafka/internal_topics.h"
-#include "core/text/duration.h"
 #include "core/text/join.h"
 #include "core/text/number.h"
 #include "core/text/text.h"
@@ -31,7 +26,6 @@ namespace kz::cmd {
 namespace {
 
 constexpr size_t kConsumeBufferBytes = size_t{16} << 20;
-constexpr size_t kConsumeBatchBytes = size_t{4} << 20;
 
 constexpr Option kConsumeOptions[] = {
     kLocalServerOption,
@@ -140,16 +134,6 @@ constexpr std::pair<const char*, const char*> kConsumeConflicts[] = {
     {"group", "partition"},      {"group", "until-offset"},    {"format", "output"}, {"from-beginning", "tail"},
     {"from-beginning", "since"}, {"from-beginning", "offset"}, {"format", "fields"}};
 
-struct ConsumeSettings {
-  std::vector<std::string> topics{};
-  admin::ScanOptions scan{};  // for each topic
-  std::optional<int64_t> since_ms{};
-  std::optional<int64_t> tail{};
-  int64_t limit = INT64_MAX;
-  ContentFilter content{};
-  std::vector<schema::FieldPath> fields{};
-};
-
 std::optional<UsageError> check_decoding_options(const Parsed& parsed) {
   const bool exact = parsed.get("output").starts_with("json");
   const bool filtered = parsed.has("key") || parsed.has("grep") || parsed.has("where");
@@ -172,7 +156,7 @@ std::optional<UsageError> check_decoding_options(const Parsed& parsed) {
 
 std::optional<UsageError> check_consume_options(const Parsed& parsed) {
   if (parsed.words().empty() && !parsed.has("topic")) return UsageError{"the topic is missing", "", kListTopicsHint};
-  if (const auto valid = check_format_string(parsed.get("format")); !valid) {
+  if (const auto valid = parse_format_string(parsed.get("format")); !valid) {
     return UsageError{"invalid sequence '" + valid.error().text() + "' in --format"};
   }
   if (parsed.has("follow") &&
@@ -212,20 +196,6 @@ std::vector<admin::RecordCondition> filter_conditions(const Parsed& parsed) {
   for (const std::string& pattern : parsed.all("grep"))
     conditions.push_back({Field::kAny, match, pattern, ignore_case});
   return conditions;
-}
-
-// The scan sees only the stored bytes, so it must keep every record that may match after it has been decoded.
-admin::RecordFilter filter_before_decoding(const Parsed& parsed, const std::vector<std::string>& topics,
-                                           admin::TimeRange times) {
-  const bool decodes_unmarked = parsed.has("key-schema") || parsed.has("value-schema") ||
-                                parsed.get("decode") == "protobuf" ||
-                                std::ranges::any_of(topics, kafka::is_internal_topic);
-  std::vector<admin::RecordCondition> conditions;
-  if (!decodes_unmarked)
-    std::ranges::transform(filter_conditions(parsed), std::back_inserter(conditions), or_needs_decoding);
-  // A wider condition may exceed a limit, or need UTF-8.
-  return admin::RecordFilter::compile(std::move(conditions), times)
-      .value_or(admin::RecordFilter::compile({}, times).value());
 }
 
 // Adds the filters and columns that need a decoded record.
@@ -281,8 +251,11 @@ std::expected<ConsumeSettings, UsageError> plan_consume(const Parsed& parsed) {
   plan.since_ms = since_ms;
   scan.skip_unavailable = true;
   scan.selection.read_committed = parsed.get("isolation-level") == "read_committed";
-  scan.selection.filter =
-      decodes ? filter_before_decoding(parsed, plan.topics, {since_ms, until_ms}) : std::move(*filter);
+  // The scan sees only the stored bytes, so it must keep every record that may match after it has been decoded.
+  scan.selection.filter = !decodes ? std::move(*filter)
+                          : decodes_every_record(parsed, plan.topics)
+                              ? admin::RecordFilter::compile({}, {since_ms, until_ms}).value()
+                              : filter->except(may_read_differently);
   if (since_ms) scan.start = admin::LogPosition::time(*since_ms);
   if (parsed.has("offset")) scan.start = admin::LogPosition::offset(parsed.number("offset"));
   if (parsed.has("until-offset")) scan.stop = admin::LogPosition::offset(parsed.number("until-offset"));
@@ -291,139 +264,6 @@ std::expected<ConsumeSettings, UsageError> plan_consume(const Parsed& parsed) {
   if (parsed.has("tail")) plan.tail = parsed.number("tail");
   if (parsed.has("max-messages")) plan.limit = parsed.number("max-messages");
   return plan;
-}
-
-// An open scan does nothing between calls, so the tool's thread may inspect and destroy it. Returns more than `count`
-// records if the decoder may reject some.
-admin::AdminResult<std::vector<admin::Record>> next_records(Tool& tool, admin::RecordScan& scan,
-                                                            const ContentDecoder& decoder, int64_t count) {
-  const admin::RecordLimits limits{decoder.has_filter() ? SIZE_MAX : static_cast<size_t>(count), kConsumeBatchBytes};
-  return tool.session.run([&](admin::Client&) { return scan.next(limits); });
-}
-
-// Narrows the options to their last `count` records. It finds them with a backward scan that keeps no record, so that
-// the memory does not depend on `count`.
-Done narrow_to_tail(Tool& tool, int64_t count, ContentDecoder& decoder, admin::ScanOptions& options,
-                    LeftOut& left_out) {
-  admin::ScanOptions backward = options;
-  backward.direction = admin::Direction::kBackward;
-  backward.follow = false;
-  std::swap(backward.start, backward.stop);
-  KZ_TRY(const auto scan, tool.session.run(admin::RecordScan::open, std::move(backward)));
-  admin::OffsetsByPartition start;
-  while (count > 0 && !scan->done() && !tool.out.reader_gone()) {
-    KZ_TRY(auto records, next_records(tool, *scan, decoder, count));
-    for (admin::Record& record : records) {
-      if (count == 0) {
-        start.emplace(record.partition, record.offset + 1);  // the newest record of its partition that is not needed
-      } else if (decoder.has_filter()) {
-        KZ_TRY(const auto selected, decoder.select(std::move(record)));
-        if (selected) --count;
-      } else {
-        --count;
-      }
-    }
-  }
-  start.merge(scan->cursor().offsets);
-  options.start = admin::LogPosition::at(start);
-  if (!options.follow) options.stop = admin::LogPosition::at(scan->start_offsets());
-  if (scan->left_out().empty() || options.follow) return {};
-  left_out.report(tool, options.selection.topic, *scan);
-  // A partition that returns meanwhile has no known tail.
-  std::erase_if(start, [&](const auto& entry) { return scan->left_out().contains(entry.first); });
-  if (!start.empty()) options.selection.partitions.clear();
-  for (const auto& [partition, offset] : start) options.selection.partitions.push_back(partition);
-  return {};
-}
-
-std::string empty_result_text(const ConsumeSettings& plan, const admin::ScanProgress& progress) {
-  if (progress.records_scanned > 0) return fmt::format("none of the {} records matches", progress.records_scanned);
-  if (plan.since_ms > wall_ms())
-    return "--since is " + format_duration_ms(*plan.since_ms - wall_ms()) + " in the future";
-  if (progress.offsets_total > 0) return "the range has only transaction markers and aborted or compacted records";
-  const bool narrowed = plan.scan.start || plan.scan.stop || plan.tail;
-  if (narrowed) return plan.tail > 0 ? "none matches" : "the selected times or offsets have none";
-  return !plan.scan.selection.partitions.empty() ? "the partitions are empty"
-         : plan.topics.size() > 1                ? "the topics are empty"
-                                                 : "the topic is empty";
-}
-
-void print_open_transaction_hint() {
-  hint("an open transaction holds back newer records; --isolation-level read_uncommitted shows them");
-}
-
-void print_scan_notices(const ConsumeSettings& plan, const admin::ScanProgress& progress, bool finished, bool empty) {
-  if (!finished) return;
-  if (!plan.scan.stop && progress.offsets_held > 0) {
-    print_open_transaction_hint();
-  } else if (empty && (isatty(STDOUT_FILENO) == 1 || plan.since_ms > wall_ms())) {
-    fmt::print(stderr, "no records found: {}\n", empty_result_text(plan, progress));
-  }
-}
-
-// A reader that continues at --offset must learn that the records there are gone. 0 stands for the beginning.
-void report_deleted_start(Tool& tool, const ConsumeSettings& plan, const std::string& topic,
-                          const admin::RecordScan& scan, LeftOut& left_out) {
-  const admin::LogPosition start = plan.scan.start.value_or(admin::LogPosition());
-  if (plan.tail || start.kind != admin::LogPosition::Kind::kOffset || start.value == 0) return;
-  for (const auto& [partition, first] : scan.start_offsets()) {
-    if (first <= start.value) continue;
-    left_out.report(tool, fmt::format("offsets {} to {} of {}-{}", start.value, first - 1, topic, partition),
-                    "they have been deleted");
-  }
-}
-
-// Prints one topic after the other. While following, the topics take turns.
-Done scan_and_print(Tool& tool, const ConsumeSettings& plan, ContentDecoder& decoder, RecordPrinter& printer,
-                    LeftOut& left_out) {
-  std::vector<std::unique_ptr<admin::RecordScan>> scans;
-  for (const std::string& topic : plan.topics) {
-    admin::ScanOptions options = plan.scan;
-    options.selection.topic = topic;
-    if (plan.tail) KZ_RETURN_IF_ERROR(narrow_to_tail(tool, *plan.tail, decoder, options, left_out));
-    KZ_TRY(auto scan, tool.session.run(admin::RecordScan::open, std::move(options)));
-    scans.push_back(std::move(scan));
-    left_out.report(tool, topic, *scans.back());
-    report_deleted_start(tool, plan, topic, *scans.back(), left_out);
-  }
-  // Most transactions end within a moment. An idle scan polls about five times per second.
-  constexpr int64_t kHeldPollsBeforeHint = 10;
-  std::vector<int64_t> held_polls(scans.size());
-  size_t current = 0;
-  while (current < scans.size() && printer.count() < plan.limit && !tool.out.reader_gone()) {
-    admin::RecordScan& scan = *scans[current];
-    if (scan.done()) {
-      ++current;
-      continue;
-    }
-    const admin::ScanProgress before = scan.progress();
-    KZ_TRY(auto records, next_records(tool, scan, decoder, plan.limit - printer.count()));
-    const admin::ScanProgress after = scan.progress();
-    // At once, because only a signal ends --follow.
-    if (const int64_t expired = after.offsets_expired - before.offsets_expired; expired > 0) {
-      left_out.report(tool, "records of " + plan.topics[current],
-                      fmt::format("retention deleted {} offsets before they were read", expired));
-    }
-    const bool held = plan.scan.follow && after.offsets_held > 0 && after.offsets_done == before.offsets_done;
-    held_polls[current] = held ? held_polls[current] + 1 : 0;
-    if (held_polls[current] == kHeldPollsBeforeHint) print_open_transaction_hint();
-    for (admin::Record& record : records) {
-      if (printer.count() < plan.limit) KZ_RETURN_IF_ERROR(printer.print_if_selected(decoder, std::move(record)));
-    }
-    tool.out.flush();
-    left_out.report(tool, plan.topics[current], scan);
-    if (plan.scan.follow) current = (current + 1) % scans.size();
-  }
-  admin::ScanProgress total;
-  for (const auto& scan : scans) {
-    const admin::ScanProgress progress = scan->progress();
-    total.records_scanned += progress.records_scanned;
-    total.offsets_total = saturating_add(total.offsets_total, progress.offsets_total);
-    total.offsets_held += progress.offsets_held;
-  }
-  const bool finished = std::ranges::all_of(scans, [](const auto& scan) { return scan->done(); });
-  print_scan_notices(plan, total, finished, printer.count() == 0 && !left_out.any());
-  return {};
 }
 
 // Only a member of a group is a consumer in the sense of the client's properties.
@@ -441,11 +281,11 @@ int run_consume(const Invocation& invocation, const Parsed& parsed) {
   if (!plan) return report_usage_error(invocation, plan.error());
   start_tool_logging(LogLayout::kKafkaTool, log::Level::kError);  // connection warnings would repeat the hint
   const auto steps = [&](Tool& tool) -> std::expected<int, ToolError> {
+    keep_freed_memory();
     RecordPrinter printer(tool.out, parsed.get("output"), plan->topics.size() > 1);
-    if (parsed.has("format")) printer.use_format_string(parsed.get("format"));
+    if (parsed.has("format")) printer.use_format_string(parse_format_string(parsed.get("format")).value());
     printer.use_fields(plan->fields);
-    KZ_TRY(ContentDecoder decoder,
-           ContentDecoder::open(tool, plan->topics.front(), plan->content, printer.shows_decoded()));
+    KZ_TRY(ContentDecoder decoder, ContentDecoder::open(tool, plan->topics, plan->content, printer.shows_decoded()));
     LeftOut left_out;
     if (!parsed.has("group")) warn_of_consumer_properties(tool.session.config());
     Done done = parsed.has("group")

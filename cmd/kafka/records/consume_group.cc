@@ -97,7 +97,8 @@ Done consume_in_group(Tool& tool, const std::vector<std::string>& topics, const 
     const auto write = [&](const client::ConsumedRecord& record) {
       if (!printed || printer.count() == limit || end_signal() != 0) return false;
       if (selection.filter.accepts(record))
-        printed = printer.print_if_selected(decoder, admin::Record::copy_of(chunk.tp, record));
+        printed = printer.print_if_selected(decoder, chunk.tp.topic,
+                                            admin::ScannedRecord::view_of(chunk.tp.partition, record));
       return printed.has_value();
     };
     const auto flush = [&] {

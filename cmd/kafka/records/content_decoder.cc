@@ -6,22 +6,34 @@
 #include <cstdio>
 
 #include "cmd/terminal/rows.h"
+#include "core/kafka/internal_topics.h"
 
 namespace kz::cmd {
 namespace {
 
 constexpr size_t kReportedProblemsMax = 10;
 
+bool may_name_schema(const admin::ScannedRecord& record) {
+  if (as_text(record.key).starts_with('\0') || as_text(record.value).starts_with('\0')) return true;
+  if (record.header_count == 0) return false;
+  kafka::HeaderIterator headers = record.header_iterator();
+  for (kafka::HeaderView header; headers.next(header);) {
+    if (header.key == schema::kKeySchemaHeader || header.key == schema::kValueSchemaHeader) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
-admin::RecordCondition or_needs_decoding(admin::RecordCondition condition) {
-  using Match = admin::RecordCondition::Match;
-  std::string regex = fmt::format(R"(\\|\A\x00|\A{}|\A{}|)", schema::kKeySchemaHeader, schema::kValueSchemaHeader);
-  for (const char c : condition.text) {
-    if (condition.match != Match::kRegex && std::string_view(R"(\.+*?()|[]{}^$)").contains(c)) regex += '\\';
-    regex += c;
-  }
-  return {admin::RecordCondition::Field::kAny, Match::kRegex, std::move(regex), condition.ignore_case};
+bool decodes_every_record(const Parsed& options, const std::vector<std::string>& topics) {
+  return options.has("key-schema") || options.has("value-schema") || options.get("decode") == "protobuf" ||
+         std::ranges::any_of(topics, kafka::is_internal_topic);
+}
+
+bool may_read_differently(const client::ConsumedRecord& consumed) {
+  const auto record = admin::ScannedRecord::view_of(0, consumed);
+  const auto has_escape = [](Bytes field) { return as_text(field).contains('\\'); };
+  return may_name_schema(record) || has_escape(record.key) || has_escape(record.value) || has_escape(record.headers);
 }
 
 std::unexpected<ToolError> stopped_before(const admin::Record& record, const Failure& cause) {
@@ -31,31 +43,38 @@ std::unexpected<ToolError> stopped_before(const admin::Record& record, const Fai
       "make the schema available, or start after this record; if the topic uses no schemas, add --decode none"));
 }
 
-std::expected<ContentDecoder, ToolError> ContentDecoder::open(Tool& tool, const std::string& topic,
+std::expected<ContentDecoder, ToolError> ContentDecoder::open(Tool& tool, const std::vector<std::string>& topics,
                                                               ContentFilter filter, bool output_needs_json) {
   ContentDecoder decoder;
   decoder.filter_ = std::move(filter);
   if (tool.options.get("decode") == "none" || (!output_needs_json && !decoder.has_filter())) return decoder;
   KZ_TRY(decoder.source_, SchemaSource::open(tool));
   schema::DecodeOptions& options = decoder.source_->decode_options();
-  KZ_TRY(options.key_schema, decoder.source_->choose("key", topic));
-  KZ_TRY(options.value_schema, decoder.source_->choose("value", topic));
+  KZ_TRY(options.key_schema, decoder.source_->choose("key", topics.front()));
+  KZ_TRY(options.value_schema, decoder.source_->choose("value", topics.front()));
+  decoder.decodes_every_record_ = decodes_every_record(tool.options, topics);
   options.protobuf_by_number = tool.options.get("decode") == "protobuf";
   return decoder;
 }
 
-std::expected<std::optional<SelectedRecord>, ToolError> ContentDecoder::select(admin::Record record) {
-  SelectedRecord shown{std::move(record)};
-  if (source_) shown.decoded = source_->decode(shown.stored);
-  const Fallible<FilterResult> result = filter_.accepts(shown);
-  if (!result) return stopped_before(shown.stored, result.error());
-  if (result->accepted) return shown;
+std::expected<const SelectedRecord*, ToolError> ContentDecoder::select(const std::string& topic,
+                                                                       const admin::ScannedRecord& record) {
+  if (current_.stored.topic != topic) current_.stored.topic = topic;
+  current_.stored.assign(record);
+  const bool decodes = source_ && (decodes_every_record_ || may_name_schema(record));
+  if (decodes || current_is_decoded_)
+    current_.decoded = decodes ? source_->decode(current_.stored) : schema::DecodedRecord();
+  current_is_decoded_ = decodes;
+  if (filter_.empty()) return &current_;
+  const Fallible<FilterResult> result = filter_.accepts(current_);
+  if (!result) return stopped_before(current_.stored, result.error());
+  if (result->accepted) return &current_;
   if (result->undecided.empty()) {
-    report_problem(shown);  // only its stored bytes were searched
+    report_problem(current_);  // only its stored bytes were searched
   } else {
-    leave_out("", shown.stored, result->undecided);
+    leave_out("", current_.stored, result->undecided);
   }
-  return std::nullopt;
+  return nullptr;
 }
 
 void ContentDecoder::leave_out(std::string_view what, const admin::Record& record, const std::string& why) {

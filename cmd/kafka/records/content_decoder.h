@@ -11,9 +11,10 @@
 
 namespace kz::cmd {
 
-// Widens a condition to all records that name a schema or may have an escape of JSON. A scan can apply the result to
-// the stored bytes, and then does not copy the plain records that ContentFilter would reject.
-admin::RecordCondition or_needs_decoding(admin::RecordCondition condition);
+// Whether the options or the topics make it decode records that name no schema.
+bool decodes_every_record(const Parsed& options, const std::vector<std::string>& topics);
+// Whether a search in the stored bytes does not suffice: the record names a schema, or may have an escape of JSON.
+bool may_read_differently(const client::ConsumedRecord& record);
 
 // The error that ends kz consume before a record whose schema it needs.
 std::unexpected<ToolError> stopped_before(const admin::Record& record, const Failure& cause);
@@ -21,13 +22,14 @@ std::unexpected<ToolError> stopped_before(const admin::Record& record, const Fai
 class ContentDecoder {
  public:
   // Applies the options --decode, --key-schema and so on. Unless `output_needs_json` is set, it decodes only for the
-  // filter. `topic` gives the subject for a schema "latest".
-  static std::expected<ContentDecoder, ToolError> open(Tool& tool, const std::string& topic, ContentFilter filter,
-                                                       bool output_needs_json);
+  // filter. The first topic gives the subject for a schema "latest".
+  static std::expected<ContentDecoder, ToolError> open(Tool& tool, const std::vector<std::string>& topics,
+                                                       ContentFilter filter, bool output_needs_json);
 
   bool has_filter() const { return !filter_.empty(); }
-  // Returns nullopt if the filter rejects the record. Fails only if the filter needs a schema that was not obtained.
-  std::expected<std::optional<SelectedRecord>, ToolError> select(admin::Record record);
+  // Returns null if the filter rejects the record. The result is valid until the next call. Fails only if the filter
+  // needs a schema that was not obtained.
+  std::expected<const SelectedRecord*, ToolError> select(const std::string& topic, const admin::ScannedRecord& record);
   // Prints the record's problem to standard error. Only the first few distinct problems are printed.
   void report_problem(const SelectedRecord& record);
   // Names a record, or the part of it that `what` starts to describe, as missing from the output.
@@ -37,6 +39,9 @@ class ContentDecoder {
  private:
   std::optional<SchemaSource> source_;  // absent if nothing is decoded
   ContentFilter filter_;
+  bool decodes_every_record_ = false;
+  SelectedRecord current_;
+  bool current_is_decoded_ = false;
   std::vector<std::string> reported_;
   std::set<std::string> left_out_;  // the first few
 };

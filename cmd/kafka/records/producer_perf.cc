@@ -1,7 +1,5 @@
 #include "cmd/kafka/records/producer_perf.h"
 
-#include <malloc.h>
-
 #include <algorithm>
 #include <cstdio>
 #include <future>
@@ -19,13 +17,6 @@
 
 namespace kz::cmd {
 namespace {
-
-// Batches are allocated and freed constantly. If malloc returned their memory to the system, the kernel would have to
-// zero the pages again for each batch.
-void keep_freed_memory() {
-  ::mallopt(M_MMAP_THRESHOLD, 32 << 20);
-  ::mallopt(M_TRIM_THRESHOLD, 256 << 20);
-}
 
 constexpr Option kProducerPerfOptions[] = {
     {.name = "topic",

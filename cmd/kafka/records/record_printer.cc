@@ -3,88 +3,34 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <array>
 #include <boost/json.hpp>
 #include <ctime>
 #include <optional>
 #include <string>
 
-#include "cmd/terminal/rows.h"
 #include "core/base/failure.h"
 #include "core/text/join.h"
 
 namespace kz::cmd {
 namespace {
 
-// The same syntax as --since and --until take.
-std::string iso_timestamp(int64_t timestamp_ms) {
-  const std::time_t seconds = timestamp_ms / 1000;
-  std::tm utc{};
-  if (timestamp_ms < 0 || gmtime_r(&seconds, &utc) == nullptr) return "-";
-  char text[48];
-  const size_t size = std::strftime(text, sizeof text, "%FT%T", &utc);
-  return fmt::format("{}.{:03}Z", std::string_view(text, size), timestamp_ms % 1000);
+void append_integer(std::string& out, int64_t number) {
+  const fmt::format_int text(number);
+  out.append(text.data(), text.size());
 }
 
-void put_record_field(Output& out, const std::optional<std::string>& field, Tone tone) {
-  if (!field) return put_toned(out, Tone::kDim, "(null)");
-  put_toned(out, tone, field->empty() ? R"("")" : escape_to_one_line(*field));
+// Without a branch, so that the compiler checks many bytes at once.
+bool is_printable_ascii(std::string_view text) {
+  uint8_t unprintable = 0;
+  for (const char c : text) unprintable |= static_cast<uint8_t>(c - ' ') > '~' - ' ';
+  return unprintable == 0;
 }
 
-// Returns the text for a sequence, or nullopt if it is invalid. The letters are kcat's and rpk's.
-std::optional<std::string> expand_sequence(std::string_view sequence, const SelectedRecord& shown,
-                                           schema::RecordFields& fields, std::vector<schema::FieldPath>* named) {
-  const admin::Record& record = shown.stored;
-  if (sequence.starts_with("%{") && sequence.ends_with('}')) {
-    const auto path = schema::FieldPath::parse(sequence.substr(2, sequence.size() - 3));
-    if (path && named != nullptr) named->push_back(*path);
-    return path ? std::optional(path->text(fields)) : std::nullopt;
-  }
-  if (sequence == "%v" || sequence == "%s") return shown.value().value_or("");
-  if (sequence == "%k") return shown.key().value_or("");
-  if (sequence == "%t") return record.topic;
-  if (sequence == "%p") return std::to_string(record.partition);
-  if (sequence == "%o") return std::to_string(record.offset);
-  if (sequence == "%T") return std::to_string(record.timestamp_ms);
-  if (sequence == "%d") return iso_timestamp(record.timestamp_ms);
-  if (sequence == "%h")
-    return join(record.headers, ",", [](const auto& h) { return h.key + "=" + h.value.value_or(""); });
-  if (sequence == "\\n") return "\n";
-  if (sequence == "\\t") return "\t";
-  if (sequence == "%%" || sequence == "\\\\") return std::string(sequence.substr(1));
-  return std::nullopt;
-}
-
-// The error is the first invalid sequence. Adds the fields that the string names to `named`, unless that is null.
-Fallible<std::string> expand_format_string(std::string_view rest, const SelectedRecord& shown,
-                                           schema::RecordFields& fields,
-                                           std::vector<schema::FieldPath>* named = nullptr) {
-  std::string out;
-  for (size_t at = 0; (at = rest.find_first_of("%\\")) != std::string_view::npos;) {
-    const size_t brace = rest.substr(at).starts_with("%{") ? rest.find('}', at) : std::string_view::npos;
-    const std::string_view sequence = rest.substr(at, brace == std::string_view::npos ? 2 : brace + 1 - at);
-    const auto text = expand_sequence(sequence, shown, fields, named);
-    if (!text) return failure(std::string(sequence));
-    out.append(rest.substr(0, at)).append(*text);
-    rest.remove_prefix(at + sequence.size());
-  }
-  return out.append(rest);
-}
+std::string_view text_or_empty(const std::optional<std::string>& text) { return text ? *text : std::string_view(); }
 
 }  // namespace
-
-Fallible<void> check_format_string(std::string_view format_string) {
-  schema::RecordFields none({}, {});
-  const auto expanded = expand_format_string(format_string, {}, none);
-  if (expanded) return {};
-  return std::unexpected(expanded.error());
-}
-
-void RecordPrinter::use_format_string(std::string format_string) {
-  style_ = Style::kFormatString;
-  format_string_ = std::move(format_string);
-  schema::RecordFields none({}, {});
-  expand_format_string(format_string_, {}, none, &format_fields_).value();
-}
 
 RecordPrinter::RecordPrinter(Output& out, std::string_view format, bool show_topic)
     : out_(out), show_topic_(show_topic) {
@@ -93,31 +39,102 @@ RecordPrinter::RecordPrinter(Output& out, std::string_view format, bool show_top
   if (format == "jsonl") style_ = Style::kJsonLines;
 }
 
+void RecordPrinter::use_format_string(std::vector<FormatPart> parts) {
+  style_ = Style::kFormatString;
+  format_ = std::move(parts);
+  for (const FormatPart& part : format_) {
+    if (part.sequence == FormatPart::Sequence::kField) fields_.push_back(part.field);
+  }
+}
+
+void RecordPrinter::use_fields(const std::vector<schema::FieldPath>& fields) {
+  fields_.insert(fields_.end(), fields.begin(), fields.end());
+}
+
 std::string RecordPrinter::columns(schema::RecordFields& json) const {
   return join(fields_, "\t", [&](const schema::FieldPath& field) { return escape_to_one_line(field.text(json)); });
 }
 
+// The same syntax as --since and --until take.
+void RecordPrinter::append_time(int64_t timestamp_ms) {
+  const std::time_t second = timestamp_ms / 1000;
+  if (timestamp_ms >= 0 && std::exchange(second_, second) != second) {
+    std::tm utc{};
+    char text[48];
+    second_text_.assign(text, gmtime_r(&second, &utc) == nullptr ? 0 : std::strftime(text, sizeof text, "%FT%T", &utc));
+  }
+  if (timestamp_ms < 0 || second_text_.empty()) return line_.push_back('-');
+  line_ += second_text_;
+  append_integer(line_, 1000 + timestamp_ms % 1000);
+  line_.end()[-4] = '.';  // instead of the 1 that has kept the leading zeros
+  line_ += 'Z';
+}
+
+void RecordPrinter::append_sequence(const FormatPart& part, const SelectedRecord& shown, schema::RecordFields& json) {
+  const admin::Record& record = shown.stored;
+  switch (part.sequence) {
+    using enum FormatPart::Sequence;
+    case kNone:
+      break;
+    case kField:
+      line_ += part.field.text(json);
+      break;
+    case kValue:
+      line_ += text_or_empty(shown.value());
+      break;
+    case kKey:
+      line_ += text_or_empty(shown.key());
+      break;
+    case kTopic:
+      line_ += record.topic;
+      break;
+    case kPartition:
+      return append_integer(line_, record.partition);
+    case kOffset:
+      return append_integer(line_, record.offset);
+    case kTimestamp:
+      return append_integer(line_, record.timestamp_ms);
+    case kTime:
+      return append_time(record.timestamp_ms);
+    case kHeaders:
+      line_ += join(record.headers, ",", [](const auto& h) { return h.key + "=" + h.value.value_or(""); });
+      break;
+  }
+}
+
+void RecordPrinter::put_field(Tone tone, const std::optional<std::string>& field) {
+  if (!field) return put(Tone::kDim, "(null)");
+  if (field->empty()) return put(tone, R"("")");
+  is_printable_ascii(*field) ? put(tone, *field) : put(tone, escape_to_one_line(*field));
+}
+
 void RecordPrinter::print_text(const SelectedRecord& shown, schema::RecordFields& json) {
   const admin::Record& record = shown.stored;
-  put_toned(out_, Tone::kDim,
-            fmt::format("{}  {}{}@{}  ", iso_timestamp(record.timestamp_ms), show_topic_ ? record.topic + "-" : "",
-                        record.partition, record.offset));
+  line_.clear();
+  append_time(record.timestamp_ms);
+  line_ += "  ";
+  if (show_topic_) line_.append(record.topic).push_back('-');
+  append_integer(line_, record.partition);
+  line_ += '@';
+  append_integer(line_, record.offset);
+  line_ += "  ";
+  put(Tone::kDim, line_);
   if (record.key) {
-    put_record_field(out_, shown.key(), Tone::kGood);
+    put_field(Tone::kGood, shown.key());
     out_.put(": ");
   }
   if (fields_.empty()) {
-    put_record_field(out_, shown.value(), Tone::kPlain);
+    put_field(Tone::kPlain, shown.value());
   } else {
     out_.put(columns(json));
   }
   for (const admin::RecordHeader& header : record.headers) {
-    put_toned(out_, Tone::kDim, "  [" + escape_to_one_line(header.key) + "=");
-    put_record_field(out_, header.value, Tone::kDim);
-    put_toned(out_, Tone::kDim, "]");
+    put(Tone::kDim, "  [" + escape_to_one_line(header.key) + "=");
+    put_field(Tone::kDim, header.value);
+    put(Tone::kDim, "]");
   }
   if (const std::string problem = shown.decoded.problem(); !problem.empty()) {
-    put_toned(out_, Tone::kDim, "  (" + escape_to_one_line(problem) + ")");
+    put(Tone::kDim, "  (" + escape_to_one_line(problem) + ")");
   }
   out_.put("\n");
 }
@@ -127,24 +144,34 @@ bool RecordPrinter::shows_bytes_of_outage(const schema::DecodedRecord& decoded) 
   const auto failed = [](const schema::DecodedPart& part) {
     return part.error && part.error->may_exist && !part.error->missing;
   };
-  const auto names = [this](const char* sequence) { return format_string_.contains(sequence); };
-  const bool shows_value =
-      style_ == Style::kFormatString ? names("%v") || names("%s") : shows_decoded() && fields_.empty();
-  const bool shows_key = style_ == Style::kText || names("%k");
-  return (failed(decoded.value) && shows_value) || (failed(decoded.key) && !decoded.key_may_be_long && shows_key);
+  const auto names = [this](FormatPart::Sequence s) {
+    return std::ranges::contains(format_, s, &FormatPart::sequence);
+  };
+  if (failed(decoded.key) && !decoded.key_may_be_long && (style_ == Style::kText || names(FormatPart::Sequence::kKey)))
+    return true;
+  return failed(decoded.value) &&
+         (style_ == Style::kFormatString ? names(FormatPart::Sequence::kValue) : shows_decoded() && fields_.empty());
 }
 
-Done RecordPrinter::print_if_selected(ContentDecoder& decoder, admin::Record record) {
-  KZ_TRY(const std::optional<SelectedRecord> shown, decoder.select(std::move(record)));
-  if (!shown) return {};
+void RecordPrinter::print_json(const admin::Record& record) {
+  std::array<unsigned char, 4096> memory;
+  boost::json::monotonic_resource resource(memory.data(), memory.size());
+  out_.put(boost::json::serialize(boost::json::value_from(record, &resource)));
+}
+
+Done RecordPrinter::print_if_selected(ContentDecoder& decoder, const std::string& topic,
+                                      const admin::ScannedRecord& record) {
+  KZ_TRY(const SelectedRecord* const shown, decoder.select(topic, record));
+  if (shown == nullptr) return {};
   schema::RecordFields json = shown->fields();
-  Fallible<void> readable;
-  for (const schema::FieldPath& field : style_ == Style::kFormatString ? format_fields_ : fields_) {
+  bool readable = true;
+  for (const schema::FieldPath& field : fields_) {
     if (field.is_whole()) continue;  // like %k and %v, it shows the bytes
     if (const auto known = shown->check_schema_of(field); !known) return stopped_before(shown->stored, known.error());
-    if (readable) readable = shown->check_data_of(field).and_then([&] { return json.check(field.of_key()); });
+    const Fallible<void> checked = shown->check_data_of(field).and_then([&] { return json.check(field.of_key()); });
+    if (!checked) decoder.leave_out("the fields of ", shown->stored, checked.error().text());
+    readable = readable && checked;
   }
-  if (!readable) decoder.leave_out("the fields of ", shown->stored, readable.error().text());
   const bool lacks_schema = shows_bytes_of_outage(shown->decoded);
   if (lacks_schema) decoder.leave_out("the decoding of ", shown->stored, shown->decoded.problem());
   if (readable && !lacks_schema && style_ != Style::kText) decoder.report_problem(*shown);
@@ -158,21 +185,25 @@ void RecordPrinter::print(const SelectedRecord& shown) {
 }
 
 void RecordPrinter::print(const SelectedRecord& shown, schema::RecordFields& json) {
-  const admin::Record& record = shown.stored;
   ++count_;
   switch (style_) {
     case Style::kText:
       return print_text(shown, json);
     case Style::kValue:
-      if (!fields_.empty()) return out_.line(columns(json));
-      return out_.line(shown.value() ? std::string_view(*shown.value()) : std::string_view());
+      return fields_.empty() ? out_.line(text_or_empty(shown.value())) : out_.line(columns(json));
     case Style::kJson:
       out_.put(count_ == 1 ? "[\n  " : ",\n  ");
-      return out_.put(boost::json::serialize(boost::json::value_from(record)));
-    case Style::kFormatString:
-      return out_.put(expand_format_string(format_string_, shown, json).value());
+      return print_json(shown.stored);
     case Style::kJsonLines:
-      return out_.line(boost::json::serialize(boost::json::value_from(record)));
+      print_json(shown.stored);
+      return out_.put("\n");
+    case Style::kFormatString:
+      line_.clear();
+      for (const FormatPart& part : format_) {
+        line_ += part.text;
+        append_sequence(part, shown, json);
+      }
+      return out_.put(line_);
   }
 }
 
