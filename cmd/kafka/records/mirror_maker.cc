@@ -16,6 +16,7 @@
 #include "cmd/kafka_client/plain_error.h"
 #include "cmd/process/end_signal.h"
 #include "cmd/process/logging.h"
+#include "core/admin/browse/record.h"
 #include "core/admin/topic_filter.h"
 #include "core/client/producer/producer.h"
 #include "core/text/text.h"
@@ -28,6 +29,7 @@ const log::Logger& mirror_log() {
   return l;
 }
 
+constexpr size_t kMirrorSliceBytes = size_t{1} << 20;  // of decoded records that are passed to the producer at once
 constexpr const char* kMirrorStops = "Mirror maker thread exited abnormally, stopping the whole mirror maker.";
 
 constexpr Option kMirrorMakerOptions[] = {
@@ -96,7 +98,7 @@ class MirrorTarget {
  public:
   MirrorTarget(const ClientConfig& config, ProducerSetup setup, bool abort_on_failure)
       : abort_on_failure_(abort_on_failure),
-        memory_(config.number("buffer.memory")),
+        memory_(std::max<size_t>(setup.producer.buffer_memory, 1)),
         session_(connector_options(config), std::move(setup.kafka), [this](const PeerProblem& problem) {
           report_peer_problem(problem);
           failed_ = true;
@@ -113,29 +115,22 @@ class MirrorTarget {
   // Whether a record was lost. After that, nothing more may be sent or committed.
   bool failed() const { return failed_; }
 
-  // Queues a chunk, which the reactor decodes and sends. Blocks while buffer.memory is exhausted. Returns false if the
-  // target has failed, for example because a chunk was corrupt.
-  bool send(client::FetchedChunk chunk, bool check_crcs) {
-    while (pending_ > memory_ && !failed_) std::this_thread::sleep_for(std::chrono::milliseconds(1));
-    if (failed_) return false;
-    const auto size = static_cast<int64_t>(chunk.records.size());
-    pending_ += size;
-    post([this, chunk = std::move(chunk), check_crcs, size] {
-      client::RecordReader reader(check_crcs);
-      const auto intact = reader.read(chunk, [&](const client::ConsumedRecord& r) {
-        copy(chunk.tp.topic, r);
-        return !failed_;
-      });
-      if (!intact) {
-        log_thread_failure(0, {"org.apache.kafka.common.KafkaException", intact.error().text()});
-        failed_ = true;
-      }
-      pending_ -= size;
-      buffered_ = static_cast<int64_t>(producer_->buffered_bytes());
+  // Sends the records of a chunk. Blocks while the producer's buffer is full. Returns false if the target has failed,
+  // for example because the chunk was corrupt.
+  bool send(const client::FetchedChunk& chunk, client::RecordReader& reader) {
+    std::vector<admin::ScannedRecord> records;
+    size_t bytes = 0;
+    const auto intact = reader.read(chunk, [&](const client::ConsumedRecord& record) {
+      admin::ScannedRecord& kept = records.emplace_back(admin::ScannedRecord::view_of(chunk.tp.partition, record));
+      record.batch_body != nullptr ? void(kept.owner = *record.batch_body) : kept.detach();
+      if ((bytes += kept.bytes()) < kMirrorSliceBytes) return true;
+      bytes = 0;
+      return send_records(chunk.tp.topic, std::exchange(records, {}));
     });
-    while (buffered_ > memory_ && !failed_) {
-      std::this_thread::sleep_for(std::chrono::milliseconds(1));
-      post([this] { buffered_ = static_cast<int64_t>(producer_->buffered_bytes()); });
+    send_records(chunk.tp.topic, records);
+    if (!intact) {
+      log_thread_failure(0, {"org.apache.kafka.common.KafkaException", intact.error().text()});
+      failed_ = true;
     }
     return !failed_;
   }
@@ -157,19 +152,28 @@ class MirrorTarget {
     });
   }
 
-  void copy(const std::string& topic, const client::ConsumedRecord& r) {
-    headers_.clear();
-    if (r.view != nullptr) {
-      kafka::HeaderIterator headers(*r.view);
-      kafka::HeaderView h;
-      while (headers.next(h)) headers_.push_back({h.key, h.has_value ? std::optional(h.value) : std::nullopt});
+  bool send_records(const std::string& topic, const std::vector<admin::ScannedRecord>& records) {
+    for (bool sent = records.empty(); !sent && !failed_;) {
+      session_.runtime().on_reactor([&] {
+        sent = failed_ || producer_->buffered_bytes() < memory_;
+        for (auto record = records.begin(); sent && !failed_ && record != records.end(); ++record) copy(topic, *record);
+      });
+      if (!sent) std::this_thread::sleep_for(std::chrono::milliseconds(1));
     }
+    return !failed_;
+  }
+
+  void copy(const std::string& topic, const admin::ScannedRecord& r) {
+    headers_.clear();
+    kafka::HeaderIterator headers = r.header_iterator();
+    for (kafka::HeaderView h; headers.next(h);)
+      headers_.push_back({h.key, h.has_value ? std::optional(h.value) : std::nullopt});
     client::ProducerRecord record;
     record.topic = topic;
     if (r.has_key) record.key = r.key;
     if (r.has_value) record.value = r.value;
     record.headers = headers_;
-    record.timestamp_ms = r.timestamp < 0 ? session_.runtime().executor().now().wall_ms : r.timestamp;
+    record.timestamp_ms = r.timestamp_ms < 0 ? session_.runtime().executor().now().wall_ms : r.timestamp_ms;
 
     // on_delivery() learns of a rejected record only after the rest of the chunk, which must not be sent.
     if (!producer_->send(record) && abort_on_failure_) failed_ = true;
@@ -191,9 +195,8 @@ class MirrorTarget {
   }
 
   bool abort_on_failure_;
-  int64_t memory_;
+  size_t memory_;
   std::atomic<bool> failed_ = false;
-  std::atomic<int64_t> pending_ = 0, buffered_ = 0;
   std::vector<kafka::HeaderField> headers_;  // accessed on the reactor only
   ClientSession session_;
   std::unique_ptr<client::Producer> producer_;
@@ -221,7 +224,7 @@ class MirrorStream {
       switch (source_->next(chunk, failure, 100)) {
         case RecordSource::PollStatus::kChunk:
           if (!passes_retention(chunk)) return end();
-          copy(std::move(chunk));
+          copy(chunk);
           break;
         case RecordSource::PollStatus::kGroupChange:
           on_change(source_->take_change());
@@ -260,13 +263,10 @@ class MirrorStream {
     }
     return plan_.allows_expired;
   }
-  void copy(client::FetchedChunk chunk) {
-    const TopicPartition tp = chunk.tp;
-    const Offset next = chunk.next;
-    const size_t bytes = chunk.records.size();
-    if (!target_.send(std::move(chunk), plan_.check_crcs)) return;
-    sent_[tp] = next;
-    source_->release(tp, bytes, -1);
+  void copy(const client::FetchedChunk& chunk) {
+    if (!target_.send(chunk, reader_)) return;
+    sent_[chunk.tp] = chunk.next;
+    source_->release(chunk.tp, chunk.records.size(), -1);
     if (plan_.sync) target_.flush();
   }
   void on_change(const RecordSource::GroupChange& change) {
@@ -293,6 +293,7 @@ class MirrorStream {
   MirrorTarget& target_;
   const MirrorPlan& plan_;
   MirrorRetention retention_;
+  client::RecordReader reader_{plan_.check_crcs};
   std::map<TopicPartition, Offset> sent_;
 };
 
