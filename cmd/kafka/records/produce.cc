@@ -31,6 +31,7 @@
 #include "core/base/failure.h"
 #include "core/base/file_descriptor.h"
 #include "core/text/byte_order_mark.h"
+#include "core/text/number.h"
 #include "core/text/text.h"
 
 namespace kz::cmd {
@@ -43,6 +44,8 @@ constexpr size_t kProduceRequestBytesMax = size_t{64} << 20;
 constexpr size_t kProduceLineBytesMax = 2 * kProduceRequestBytesMax;  // JSON is longer than the record
 constexpr size_t kProduceBatchBytes = size_t{4} << 20;
 constexpr size_t kProduceCopies = 3;  // of a record, while the producer batches, compresses and sends it
+// For all partitions together. With five requests in flight, that fills a link of 2 Gbit/s with a round trip of 20 ms.
+constexpr int64_t kFullRequestBytes = int64_t{1} << 20;
 constexpr int kInputPollMs = 100;
 constexpr int kProduceWaitAfterSignalMs = 3000;
 
@@ -241,6 +244,19 @@ Destination describe_destination(Tool& tool, const InputRules& rules, const std:
   return destination;
 }
 
+// Returns the batch.size for a large input, or 0 if the topic's limits cannot be read.
+int32_t large_batch_bytes(Tool& tool, const std::string& topic, size_t partitions) {
+  const auto configs = tool.session.run(admin::describe_topic_configs, {topic});
+  if (!configs) return 0;
+  int64_t bytes = kFullRequestBytes / static_cast<int64_t>(partitions);
+  for (const admin::ConfigEntry& entry : configs->at(topic)) {
+    if (entry.name != "max.message.bytes" && entry.name != "segment.bytes") continue;
+    // Compression can make random data larger.
+    bytes = std::min(bytes, parse_integer<int64_t>(entry.value.value_or("")).value_or(0) / 16 * 15);
+  }
+  return static_cast<int32_t>(bytes);
+}
+
 // Sends records with a producer on its own reactor. Call the methods from the tool's thread.
 class RecordSink {
  public:
@@ -255,6 +271,8 @@ class RecordSink {
 
   RecordSink(const ClientConfig& config, ProducerSetup setup, std::string topic)
       : topic_(std::move(topic)),
+        batch_bytes_(config.has("batch.size") ? INT32_MAX : setup.producer.batch_size),
+        request_bytes_max_(setup.producer.max_request_size),
         session_(connector_options(config), std::move(setup.kafka),
                  [this](const PeerProblem& problem) { update([&] { peer_problem_ = failure_of(problem); }); }) {
     session_.runtime().on_reactor([&] {
@@ -278,6 +296,11 @@ class RecordSink {
       update([&] { pending_ += records.size(); });
     });
     wait_until([this] { return buffered_bytes_ < kProduceBufferBytes; });
+  }
+  // Does nothing if the user has set batch.size, or if it is larger already.
+  void raise_batch_size(int32_t bytes) {
+    bytes = std::min(bytes, request_bytes_max_);
+    if (bytes > batch_bytes_) session_.runtime().on_reactor([&] { producer_->set_batch_size(bytes); });
   }
   // Blocks until every record has been acknowledged or has failed.
   void flush() {
@@ -361,6 +384,7 @@ class RecordSink {
   }
 
   std::string topic_;
+  const int32_t batch_bytes_, request_bytes_max_;
   std::mutex mutex_;
   std::condition_variable changed_;
   size_t buffered_bytes_ = 0;
@@ -385,8 +409,9 @@ void probe_memory(size_t bytes) {
 // Reads the inputs one after the other and passes their records to the sink. Stops at the first error.
 class InputFeeder {
  public:
-  InputFeeder(const InputRules& rules, Destination destination, RecordSink& sink)
-      : rules_(rules), destination_(std::move(destination)), sink_(sink) {}
+  // `on_large_input` is called once, when the input has turned out to need many requests.
+  InputFeeder(const InputRules& rules, Destination destination, RecordSink& sink, std::function<void()> on_large_input)
+      : rules_(rules), destination_(std::move(destination)), sink_(sink), on_large_input_(std::move(on_large_input)) {}
 
   // "-" is standard input.
   void feed_file(const std::string& path) {
@@ -450,8 +475,10 @@ class InputFeeder {
   bool at_first_line() const { return line_ == sources_.back().first; }
 
   void send_batch() {
-    batch_bytes_ = 0;
-    sink_.send(std::exchange(batch_, {}));
+    sent_bytes_ += std::exchange(batch_bytes_, 0);
+    sink_.send(batch_);
+    batch_.clear();
+    if (on_large_input_ && sent_bytes_ >= kProduceReadBytes / 2) std::exchange(on_large_input_, nullptr)();
   }
 
   Done add_record(std::string_view text) {
@@ -540,10 +567,11 @@ class InputFeeder {
   const InputRules& rules_;
   Destination destination_;
   RecordSink& sink_;
+  std::function<void()> on_large_input_;
   uint64_t line_ = 0;                                      // counted across all inputs
   std::vector<std::pair<uint64_t, std::string>> sources_;  // the number of lines before each input, and its name
   std::vector<RecordSink::Numbered> batch_;
-  size_t batch_bytes_ = 0;
+  size_t batch_bytes_ = 0, sent_bytes_ = 0;
   std::optional<ToolError> error_;
   bool interrupted_ = false;  // a signal arrived before the end of the input
 };
@@ -590,7 +618,10 @@ Done produce_input(Tool& tool, InputRules rules) {
   }
   Destination destination = describe_destination(tool, rules, topic, metadata->at(topic).partitions.size());
   KZ_TRY(const auto sink, open_sink(tool.options, topic));
-  InputFeeder feeder(rules, std::move(destination), *sink);
+  keep_freed_memory();
+  InputFeeder feeder(rules, std::move(destination), *sink, [&] {
+    sink->raise_batch_size(large_batch_bytes(tool, topic, metadata->at(topic).partitions.size()));
+  });
   std::vector<std::string> files(tool.options.words().begin() + 1, tool.options.words().end());
   catch_end_signals();
   const bool interactive = isatty(STDERR_FILENO) == 1;

@@ -89,6 +89,8 @@ class Producer {
   // Never blocks. The caller applies back-pressure by checking buffered_bytes(). Returns false if the record is
   // rejected at once, for example as too large. The listener hears of that too, but only after this call has returned.
   bool send(const ProducerRecord& record);
+  // Replaces ProducerConfig::batch_size for the batches that are still open.
+  void set_batch_size(int32_t bytes) { config_.batch_size = bytes; }
   // Bytes of records not yet delivered, in batches or waiting for metadata.
   size_t buffered_bytes() const { return buffered_bytes_; }
   // The listener is called whenever buffered_bytes() decreases.
