@@ -89,7 +89,13 @@ Znodes::Znodes(net::ConnectorOptions connector, bool secure)
     : runtime_(std::move(connector)), zookeeper_(runtime_, {.on_hint = hint}), secure_(secure) {}
 
 admin::ZnodeResult<admin::Znode> Znodes::get(const std::string& path) {
+  if (auto known = read_ahead_.extract(path)) return std::move(known.mapped());
   return zookeeper_.run(admin::get_znode, path, false);
+}
+
+void Znodes::read_ahead(std::vector<std::string> paths) {
+  auto nodes = zookeeper_.run(admin::get_znodes, paths);
+  for (size_t i = 0; i < paths.size(); ++i) read_ahead_.insert_or_assign(std::move(paths[i]), std::move(nodes[i]));
 }
 
 std::expected<std::string, ToolError> Znodes::content(const std::string& path) {

@@ -2,6 +2,7 @@
 // Source: KafkaZkClient.scala, AdminZkClient.scala @ 2.7.1. Not thread-safe.
 #pragma once
 #include <expected>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -30,6 +31,8 @@ class Znodes {
                                                                 int32_t session_ms = 30000, int32_t connect_ms = 30000);
 
   admin::ZnodeResult<admin::Znode> get(const std::string& path);
+  // Reads these znodes with pipelined requests. The next get() of each, and what is built on it, returns that result.
+  void read_ahead(std::vector<std::string> paths);
   // These two return an empty result if the znode does not exist. Children are sorted.
   std::expected<std::string, ToolError> content(const std::string& path);
   std::expected<std::vector<std::string>, ToolError> children(const std::string& path);
@@ -66,6 +69,7 @@ class Znodes {
   ToolRuntime runtime_;
   BlockingZkClient zookeeper_;
   bool secure_;
+  std::map<std::string, admin::ZnodeResult<admin::Znode>> read_ahead_;
 };
 
 // Returns the KeeperException for a failed operation on `path`.

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/admin/records.h"
+#include "core/admin/run_all.h"
 #include "core/base/saturating_add.h"
 
 namespace kz::admin {
@@ -160,7 +161,9 @@ Task<AdminResult<std::vector<TopicPartition>>> expand_reset_selection(Client& cl
 }
 
 Task<AdminResult<GroupReset>> plan_group_reset(Client& client, const ResetOffsetsOptions& options, std::string group,
-                                               const GroupDescription& description) {
+                                               const AdminResult<GroupDescription>& described) {
+  KZ_CO_RETURN_IF_ERROR(described);
+  const GroupDescription& description = *described;
   GroupReset skipped{GroupReset::Skip::kActive, description.state};
   if (description.exists() && description.state != "Empty") co_return std::move(skipped);
   ResolveOffsetsOptions resolve{group, description.coordinator.id, {}, {options.target.kind, options.target.value}};
@@ -207,15 +210,15 @@ Task<AdminResult<GroupReset>> resolve_offsets(Client& client, ResolveOffsetsOpti
 Task<ByGroup<GroupReset>> plan_offset_reset(Client& client, ResetOffsetsOptions options) {
   const auto described = co_await describe_groups(client, std::move(options.groups));
   ByGroup<GroupReset> plan;
-  for (const auto& entry : described) {
-    if (!entry.second) {
-      plan.emplace(entry.first, std::unexpected(entry.second.error()));
-      break;
+  constexpr size_t kGroupsAtOnce = 100;
+  for (auto next = described.begin(); next != described.end();) {
+    auto group = next;
+    std::vector<Task<AdminResult<GroupReset>>> tasks;
+    for (; next != described.end() && tasks.size() < kGroupsAtOnce; ++next)
+      tasks.push_back(plan_group_reset(client, options, next->first, next->second));
+    for (AdminResult<GroupReset>& reset : co_await run_all(client, std::move(tasks))) {
+      if (!plan.emplace((group++)->first, std::move(reset)).first->second) co_return std::move(plan);
     }
-    auto reset = co_await plan_group_reset(client, options, entry.first, *entry.second);
-    const bool failed = !reset;
-    plan.emplace(entry.first, std::move(reset));
-    if (failed) break;
   }
   co_return std::move(plan);
 }

@@ -7,6 +7,7 @@
 #include <span>
 #include <utility>
 
+#include "core/admin/znode_walk.h"
 #include "core/kafka/znode/paths.h"
 #include "core/kafka/znode/payloads.h"
 
@@ -24,6 +25,12 @@ auto znode_callback(Future<ZnodeResult<T>>& result, const std::string& path) {
     if (code != zk::KeeperCode::kOk) return done(znode_failure(code, path));
     done(ZnodeResult<T>(std::in_place, std::move(values)...));
   };
+}
+
+Future<ZnodeResult<Znode>> request_znode(client::ZkClient& zookeeper, const std::string& path, bool watch) {
+  Future<ZnodeResult<Znode>> result;
+  zookeeper.get(path, client::ZkClient::Watch::by_default(watch), znode_callback(result, path));
+  return result;
 }
 
 constexpr const char* kSecretDirectories[] = {"/config/users/", "/config/users-declared/", "/config/brokers/",
@@ -85,9 +92,7 @@ std::string child_path(const std::string& parent, const std::string& name) {
 }
 
 Task<ZnodeResult<Znode>> get_znode(client::ZkClient& zookeeper, std::string path, bool watch) {
-  Future<ZnodeResult<Znode>> result;
-  zookeeper.get(path, client::ZkClient::Watch::by_default(watch), znode_callback(result, path));
-  co_return co_await result;
+  co_return co_await request_znode(zookeeper, path, watch);
 }
 
 Task<ZnodeResult<zk::Stat>> stat_znode(client::ZkClient& zookeeper, std::string path, bool watch) {
@@ -97,9 +102,22 @@ Task<ZnodeResult<zk::Stat>> stat_znode(client::ZkClient& zookeeper, std::string 
 }
 
 Task<ZnodeResult<ZnodeChildren>> get_znode_children(client::ZkClient& zookeeper, std::string path, bool watch) {
+  co_return co_await request_znode_children(zookeeper, path, watch);
+}
+
+Future<ZnodeResult<ZnodeChildren>> request_znode_children(client::ZkClient& zookeeper, const std::string& path,
+                                                          bool watch) {
   Future<ZnodeResult<ZnodeChildren>> result;
   zookeeper.children(path, client::ZkClient::Watch::by_default(watch), znode_callback(result, path));
-  co_return co_await result;
+  return result;
+}
+
+Task<std::vector<ZnodeResult<Znode>>> get_znodes(client::ZkClient& zookeeper, std::vector<std::string> paths) {
+  std::vector<Future<ZnodeResult<Znode>>> responses;
+  for (const std::string& path : paths) responses.push_back(request_znode(zookeeper, path, false));
+  std::vector<ZnodeResult<Znode>> nodes;
+  for (Future<ZnodeResult<Znode>>& response : responses) nodes.push_back(co_await response);
+  co_return std::move(nodes);
 }
 
 Task<ZnodeResult<ZnodeAcl>> get_znode_acl(client::ZkClient& zookeeper, std::string path) {
@@ -165,13 +183,14 @@ Task<ZnodeResult<std::vector<ZnodeStat>>> list_znode_subtree(client::ZkClient& z
                                                              size_t count_max) {
   std::vector<ZnodeStat> nodes(1);
   nodes[0].path = std::move(path);
+  ZnodeWalk walk(nodes[0].path, false, std::min(count_max, ZnodeWalk::kAheadMax));
   for (std::vector<size_t> unlisted(1, 0); !unlisted.empty() && nodes.size() <= count_max;) {
     const size_t index = unlisted.back(), first_child = nodes.size();
     unlisted.pop_back();
-    auto children = co_await get_znode_children(zookeeper, nodes[index].path, false);
+    if (!walk.ready()) co_await walk.read_ahead(zookeeper);
+    const auto children = walk.take().children;
     if (children) {
       nodes[index].stat = children->stat;
-      std::ranges::sort(children->names);
       for (const std::string& name : children->names) nodes.push_back({child_path(nodes[index].path, name)});
       for (size_t i = nodes.size(); i > first_child; --i) unlisted.push_back(i - 1);
     } else if (index > 0 && children.error().code == zk::KeeperCode::kNoNode) {

@@ -57,6 +57,11 @@ std::string child_path(const std::string& parent, const std::string& name);
 Task<ZnodeResult<Znode>> get_znode(client::ZkClient& zookeeper, std::string path, bool watch);
 Task<ZnodeResult<zk::Stat>> stat_znode(client::ZkClient& zookeeper, std::string path, bool watch);
 Task<ZnodeResult<ZnodeChildren>> get_znode_children(client::ZkClient& zookeeper, std::string path, bool watch);
+// Like get_znode_children(), but sends the request at once.
+Future<ZnodeResult<ZnodeChildren>> request_znode_children(client::ZkClient& zookeeper, const std::string& path,
+                                                          bool watch);
+// Pipelines the requests.
+Task<std::vector<ZnodeResult<Znode>>> get_znodes(client::ZkClient& zookeeper, std::vector<std::string> paths);
 Task<ZnodeResult<ZnodeAcl>> get_znode_acl(client::ZkClient& zookeeper, std::string path);
 // Returns the created path, which differs from `path` for a sequential znode. Not for containers or znodes with a TTL.
 Task<ZnodeResult<std::string>> create_znode(client::ZkClient& zookeeper, std::string path,

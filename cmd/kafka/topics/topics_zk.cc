@@ -1,6 +1,8 @@
 // kz topics --zookeeper: manages topics by writing to ZooKeeper directly, as Kafka 2.x did.
 // Source: TopicCommand.scala (ZookeeperTopicService), AdminZkClient.scala @ 2.7.1.
 #include <algorithm>
+#include <deque>
+#include <span>
 
 #include "cmd/kafka/common/topic_config.h"
 #include "cmd/kafka/topics/topics.h"
@@ -56,6 +58,7 @@ class ZkTopics {
 
   Done list() {
     KZ_TRY(auto topics, names());
+    read_ahead(topics, [this](const auto& t) { return classic() ? zkpath::delete_topic(t) : zkpath::topic(t); });
     if (classic()) {
       for (const auto& t : topics) {
         KZ_TRY(const bool marked, zk_.exists(zkpath::delete_topic(t)));
@@ -171,8 +174,11 @@ class ZkTopics {
     for (const auto& id : ids) {
       if (const auto broker_id = parse_integer<BrokerId>(id)) live.insert(*broker_id);
     }
-    for (const auto& t : topics) {
-      KZ_TRY(auto node, zk_.topic(t));
+    std::deque<std::expected<std::optional<TopicNode>, ToolError>> nodes;
+    for (size_t i = 0; i < topics.size(); ++i, nodes.pop_front()) {
+      if (nodes.empty()) nodes = read_for_description(std::span(topics).subspan(i));
+      const std::string& t = topics[i];
+      KZ_TRY(auto node, std::move(nodes.front()));
       if (!node) {
         context_.print_notice("Topic " + t + " doesn't exist!");
         continue;
@@ -205,6 +211,29 @@ class ZkTopics {
 
  private:
   bool classic() const { return context_.format == Format::kClassic; }
+  template <class PathOf>
+  void read_ahead(std::span<const std::string> topics, PathOf path_of) {
+    std::vector<std::string> paths;
+    for (const std::string& topic : topics) paths.push_back(path_of(topic));
+    zk_.read_ahead(std::move(paths));
+  }
+  // Returns the assignments of the first few hundred topics, and reads their other znodes ahead.
+  std::deque<std::expected<std::optional<TopicNode>, ToolError>> read_for_description(
+      std::span<const std::string> topics) {
+    constexpr size_t kTopicsMax = 500;
+    topics = topics.first(std::min(topics.size(), kTopicsMax));
+    read_ahead(topics, [](const auto& t) { return zkpath::topic(t); });
+    std::deque<std::expected<std::optional<TopicNode>, ToolError>> nodes;
+    std::vector<std::string> paths;
+    for (const std::string& t : topics) {
+      const auto& node = nodes.emplace_back(zk_.topic(t));
+      if (!node || !*node) continue;
+      paths.insert(paths.end(), {zkpath::delete_topic(t), zkpath::config("topics", t)});
+      for (const auto& [index, assignment] : (*node)->partitions) paths.push_back(zkpath::state({t, index}));
+    }
+    zk_.read_ahead(std::move(paths));
+    return nodes;
+  }
   bool dry_run() const { return context_.options.has("dry-run"); }
   std::expected<std::vector<std::string>, ToolError> names() {
     KZ_TRY(const auto all, zk_.children(zkpath::kTopics));

@@ -104,21 +104,21 @@ std::expected<int32_t, CliError> parse_java_int(const std::string& text) {
   return uncaught("java.lang.NumberFormatException", "For input string: \"" + text + "\"");
 }
 
+admin::ZnodeWalk::Listing next_listing(CliSession& session, admin::ZnodeWalk& walk) {
+  if (!walk.ready()) session.run([&](client::ZkClient& zookeeper) { return walk.read_ahead(zookeeper); });
+  return walk.take();
+}
+
 CliStatus visit_tree(CliSession& session, const std::string& path, bool watch,
-                     const std::function<CliStatus(const std::string&)>& fn) {
+                     const std::function<CliStatus(const std::string&)>& fn, size_t ahead) {
   KZ_RETURN_IF_ERROR(check_znode_path(path));
   KZ_RETURN_IF_ERROR(session.run(admin::get_znode, path, watch));
   KZ_RETURN_IF_ERROR(fn(path));
-  // It does not recurse, because a path can have many thousands of components.
-  for (std::vector<std::string> unlisted{path}; !unlisted.empty();) {
-    const std::string parent = std::move(unlisted.back());
-    unlisted.pop_back();
-    auto children = session.run(admin::get_znode_children, parent, watch);
+  for (admin::ZnodeWalk walk(path, watch, ahead); !walk.done();) {
+    const auto [parent, children] = next_listing(session, walk);
     if (admin::znode_code(children) == zk::KeeperCode::kNoNode) continue;  // deleted since it was listed
     if (!children) return std::unexpected(children.error());
-    std::ranges::sort(children->names);
     for (const auto& name : children->names) KZ_RETURN_IF_ERROR(fn(admin::child_path(parent, name)));
-    for (const auto& name : children->names | std::views::reverse) unlisted.push_back(admin::child_path(parent, name));
   }
   return {};
 }

@@ -8,6 +8,7 @@
 
 #include "cmd/zookeeper/common/zk_cli_args.h"
 #include "cmd/zookeeper/shell/zk_cli_session.h"
+#include "core/admin/znode_walk.h"
 #include "core/base/failure.h"
 
 namespace kz::cmd {
@@ -68,9 +69,11 @@ CliStatus outcome_of(zk::KeeperCode code, const std::string& path);
 // Parses like Integer.parseInt.
 std::expected<int32_t, CliError> parse_java_int(const std::string& text);
 // Calls fn(path) for the node and all its descendants. All children of a node are visited before any of its
-// grandchildren.
+// grandchildren. For `ahead`, see ZnodeWalk.
 CliStatus visit_tree(CliSession& session, const std::string& path, bool watch,
-                     const std::function<CliStatus(const std::string&)>& fn);
+                     const std::function<CliStatus(const std::string&)>& fn,
+                     size_t ahead = admin::ZnodeWalk::kAheadMax);
+admin::ZnodeWalk::Listing next_listing(CliSession& session, admin::ZnodeWalk& walk);
 
 // ---- Command implementations, by file ----
 

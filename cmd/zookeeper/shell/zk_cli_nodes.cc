@@ -205,10 +205,11 @@ CliStatus zk_deleteall(CliSession& session, const Words& words) {
   }
   KZ_RETURN_IF_ERROR(check_znode_path(a.words[1]));
   if (session.console().asks) KZ_RETURN_IF_ERROR(confirm_deleteall(session, a.words[1]));
-  std::vector<std::string> tree{a.words[1]};
-  for (size_t i = 0; i < tree.size(); ++i) {
-    KZ_TRY(const auto children, session.run(admin::get_znode_children, tree[i], false));
-    for (const auto& name : children.names) tree.push_back(admin::child_path(tree[i], name));
+  std::vector<std::string> tree;
+  for (admin::ZnodeWalk walk(a.words[1], false); !walk.done();) {
+    admin::ZnodeWalk::Listing listing = next_listing(session, walk);
+    KZ_RETURN_IF_ERROR(listing.children);
+    tree.push_back(std::move(listing.path));
   }
   if (batch <= 0) {
     for (; !tree.empty(); tree.pop_back()) KZ_RETURN_IF_ERROR(session.run(admin::delete_znode, tree.back(), -1));
@@ -299,7 +300,8 @@ CliStatus zk_set_acl(CliSession& session, const Words& words) {
       }
       return CliStatus();
     };
-    KZ_RETURN_IF_ERROR(visit_tree(session, path, false, set_or_report));
+    // The new ACL decides whether a znode can be listed.
+    KZ_RETURN_IF_ERROR(visit_tree(session, path, false, set_or_report, 1));
     return outcome;
   }
   KZ_RETURN_IF_ERROR(check_znode_path(path));
