@@ -16,11 +16,20 @@ namespace {
 constexpr int16_t kFetchVersionMin = 4, kFetchWithEpochs = 12, kFetchWithTopicIds = 13;
 // With min_bytes = 0 a broker responds at once. It only waits for records in tiered storage (KIP-405).
 constexpr int32_t kRemoteReadWaitMs = 500;
+// Without topic ids, a longer pause between two fetches needs a check. A scan that follows polls more often.
+constexpr Duration kUncheckedPauseMax = ms(500);
+
+AdminError recreated_error(const std::string& topic) {
+  return AdminError::of(
+      kafka::ErrorCode::kInconsistentTopicId,
+      fmt::format("topic '{}' was deleted and created again; the records of the new topic were not read", topic));
+}
 
 struct RequestedPartition {
   size_t index = 0;  // of the target
   LeaderEpoch epoch = -1;
   LeaderEpoch earlier_epoch = -1;  // set if the leader must confirm that it has the records of that epoch
+  bool checks_recreation = false;  // the fetch starts one record earlier
 };
 
 struct LeaderFetch {
@@ -40,7 +49,7 @@ void add_fetch_target(LeaderFetch& fetch, const FetchTarget& target, kafka::Uuid
   partition.current_leader_epoch = requested.epoch;
   partition.last_fetched_epoch = requested.earlier_epoch;
   partition.partition = target.tp.partition;
-  partition.fetch_offset = target.offset;
+  partition.fetch_offset = target.offset - (requested.checks_recreation ? 1 : 0);
   partition.partition_max_bytes = target.max_bytes;
 }
 
@@ -101,11 +110,7 @@ Task<AdminResult<void>> PartitionFetcher::refresh() {
   for (auto& [name, topic] : fresh) {
     client::TopicInfo& known = topics_[name];
     if (topic.id.is_zero()) topic.id = known.id;  // the topic is missing for now
-    if (!known.id.is_zero() && topic.id != known.id) {
-      co_return std::unexpected(AdminError::of(
-          kafka::ErrorCode::kInconsistentTopicId,
-          fmt::format("topic '{}' was deleted and created again; the records of the new topic were not read", name)));
-    }
+    if (!known.id.is_zero() && topic.id != known.id) co_return std::unexpected(recreated_error(name));
     known = std::move(topic);
   }
   stale_.clear();
@@ -115,6 +120,32 @@ Task<AdminResult<void>> PartitionFetcher::refresh() {
 LeaderEpoch PartitionFetcher::fetched_epoch(const TopicPartition& tp) const {
   const auto found = fetched_epochs_.find(tp);
   return found == fetched_epochs_.end() ? -1 : found->second;
+}
+
+bool PartitionFetcher::fetches_by_id(const std::string& topic, BrokerId leader) {
+  const auto versions = client_.calls().client().connections().versions(leader, kafka::FetchRequest::kApiKey);
+  return !topics_[topic].id.is_zero() && (!versions || versions->max >= kFetchWithTopicIds);
+}
+
+// Returns false if the check has used up the response.
+AdminResult<bool> PartitionFetcher::passes_recreation_check(const TopicPartition& tp, bool is_check, TimePoint sent,
+                                                            kafka::ErrorCode error, Bytes records) {
+  using Log = client::RecreationCheck::Log;
+  const auto found = recreation_checks_.find(tp);
+  if (found == recreation_checks_.end()) return true;
+  client::RecreationCheck& check = found->second;
+  const Log log = is_check ? check.judge(records) : Log::kSame;
+  if (log == Log::kRecreated) return std::unexpected(recreated_error(tp.topic));
+  if (log == Log::kOfNewLeader || (is_check && error == kafka::ErrorCode::kOffsetOutOfRange)) {
+    check = {};
+    return false;
+  }
+  if (error != kafka::ErrorCode::kNone) {
+    check.on_error();
+  } else if (!is_check || !records.empty()) {
+    check.add(records, (is_check ? client_.now().mono : sent) + kUncheckedPauseMax);
+  }
+  return true;
 }
 
 std::expected<const client::PartitionInfo*, kafka::ErrorCode> PartitionFetcher::locate(const TopicPartition& tp) {
@@ -145,8 +176,11 @@ Task<AdminResult<std::vector<FetchOutcome>>> PartitionFetcher::fetch(std::vector
       continue;
     }
     const LeaderEpoch epoch = (*partition)->leader_epoch, earlier = fetched_epoch(target.tp);
+    // The check of a new leader's epoch needs the real offset.
+    const bool checks = !fetches_by_id(target.tp.topic, (*partition)->leader) &&
+                        recreation_checks_[target.tp].is_due(target.offset, client_.now().mono) && earlier >= epoch;
     add_fetch_target(fetches[(*partition)->leader], target, topics_[target.tp.topic].id,
-                     {i, epoch, earlier < epoch ? earlier : -1});
+                     {i, epoch, earlier < epoch ? earlier : -1, checks});
   }
 
   // Client::send_each() would keep retrying a broker that is down, although its partitions have new leaders.
@@ -208,7 +242,9 @@ Task<AdminResult<std::vector<FetchOutcome>>> PartitionFetcher::fetch(std::vector
           KZ_CO_TRY(confirmed, only_confirms_epoch(data, targets[i]));
         }
         outcomes[i].error = kafka::ErrorCode::kNone;
-        if (!confirmed) read_fetched_partition(data, prompt && i == first, outcomes[i]);
+        KZ_CO_TRY(const bool usable, passes_recreation_check(at->first, at->second.checks_recreation, sent,
+                                                             data.error_code, data.records.slice().bytes()));
+        if (!confirmed && usable) read_fetched_partition(data, prompt && i == first, outcomes[i]);
         // A throttled read may return nothing without a check, not even the end of the log.
         if (confirmed || outcomes[i].end >= 0) fetched_epochs_[at->first] = at->second.epoch;
       }

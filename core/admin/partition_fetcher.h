@@ -3,7 +3,8 @@
 // would delay other requests on the same connections.
 //
 // An offset names another record after an unclean election, and in a topic that has been created again. The requests
-// therefore carry the topic ID (KIP-516) and the leader epochs (KIP-320), if the broker supports them.
+// therefore carry the topic ID (KIP-516) and the leader epochs (KIP-320), if the broker supports them. Without ids, see
+// RecreationCheck.
 // Owned by the Client's executor and not thread-safe.
 #pragma once
 #include <cstddef>
@@ -18,6 +19,7 @@
 #include "core/admin/client.h"
 #include "core/admin/topics.h"
 #include "core/client/consumer/record_reader.h"
+#include "core/client/consumer/recreation_check.h"
 
 namespace kz::admin {
 
@@ -61,11 +63,15 @@ class PartitionFetcher {
   // Returns the metadata of a partition that can be fetched.
   std::expected<const client::PartitionInfo*, kafka::ErrorCode> locate(const TopicPartition& tp);
   LeaderEpoch fetched_epoch(const TopicPartition& tp) const;
+  bool fetches_by_id(const std::string& topic, BrokerId leader);
+  AdminResult<bool> passes_recreation_check(const TopicPartition& tp, bool is_check, TimePoint sent,
+                                            kafka::ErrorCode error, Bytes records);
 
   Client& client_;
   Topics topics_;
   std::set<std::string> stale_;
   std::map<TopicPartition, LeaderEpoch> fetched_epochs_;  // the leader epoch of each partition's last response
+  std::map<TopicPartition, client::RecreationCheck> recreation_checks_;  // only where Fetch has no topic ids
   bool read_committed_;
 };
 

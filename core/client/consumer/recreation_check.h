@@ -1,7 +1,7 @@
 // RecreationCheck detects a topic that was created again if the broker's Fetch has no topic ids, as before Kafka 3.1. A
 // deletion fails the fetch that the broker holds. After an error or a pause, the consumer therefore fetches its last
 // batch again. Compaction can remove that batch or lower its timestamp, but only another log has a newer one there.
-// Owned by Consumer. Not thread-safe.
+// Not thread-safe.
 #pragma once
 #include <cstdint>
 #include <optional>

@@ -2,6 +2,7 @@
 
 import json
 import signal
+import time
 
 import pytest
 
@@ -156,6 +157,27 @@ def test_a_group_notices_a_recreated_topic_without_topic_ids(kz, start_dev, tmp_
         records = [line + "\n" for line in reader.output().splitlines() if line.isdigit()]
         assert "".join(records) == numbers(0, 5) + numbers(100, 120)
         assert reader.output().count("created again") == recreated
+    finally:
+        reader.kill()
+
+
+@pytest.mark.parametrize("recreated", [False, True])
+def test_a_scan_notices_a_recreated_topic_without_topic_ids(kz, start_dev, tmp_path, recreated):
+    old = start_dev(topics={"t": 1}, config={"inter.broker.protocol.version": "2.7"})
+    old.run("produce", "t", input=numbers(0, 5))
+    reader = kzlib.Process([kz, "consume", "t", "-b", old.bootstrap_servers, "--follow", "-n", 25], tmp_path / "out")
+    try:
+        kzlib.wait_for("the old records", lambda: reader.output() == numbers(0, 5))
+        reader.kill(signal.SIGSTOP)
+        if recreated:
+            old.run("topics", "delete", "t")
+            kzlib.wait_for("the deletion", lambda: "t" not in old.run("topics", "list").split())
+            old.run("topics", "create", "t")
+        old.run("produce", "t", input=numbers(100, 120))
+        time.sleep(0.6)  # a shorter pause needs no check
+        reader.kill(signal.SIGCONT)
+        assert reader.wait_for_exit() == recreated
+        assert ("created again" if recreated else numbers(0, 5) + numbers(100, 120)) in reader.output()
     finally:
         reader.kill()
 
