@@ -8,7 +8,7 @@
 #include "cmd/cli/config_toml.h"
 #include "cmd/cli/own_syntax.h"
 #include "cmd/kafka/common/time_argument.h"
-#include "cmd/kafka/records/record_printer.h"
+#include "cmd/kafka/records/record_format.h"
 #include "core/base/check.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);
@@ -28,7 +28,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (invocation.command == nullptr) return 0;
   for (const std::string& word : invocation.args) {
     parse_time_argument(word, 1'700'000'000'000);
-    (void)check_format_string(word);
+    (void)parse_format_string(word);
     plain_config_value("retention.bytes", word);
   }
   argument_advice(invocation);
