@@ -63,12 +63,16 @@ nav:
       - concepts/zookeeper.md
       - concepts/failures.md
   - Guides:
-      - Develop:
+      - Toolkit:
           - records.md
-          - copy.md
           - schemas.md
-          - testing-with-kz.md
+          - copy.md
+          - rebalancing.md
+          - cluster-state.md
+          - znodes.md
           - console.md
+      - Develop:
+          - testing-with-kz.md
           - consumer-protocol.md
           - kraft-configuration.md
       - Deploy:
@@ -80,10 +84,7 @@ nav:
           - security.md
           - kerberos.md
           - monitoring.md
-          - rebalancing.md
-          - cluster-state.md
           - backup-restore.md
-          - znodes.md
           - troubleshooting.md
       - Migrate:
           - migration.md
@@ -103,8 +104,6 @@ nav:
       - reference/known-issues.md
       - reference/compatibility.md
       - reference/differences.md
-      - reference/apache-fixes.md
-      - reference/zookeeper-fixes.md
       - benchmarks.md
   - Internals:
       - internals/architecture.md

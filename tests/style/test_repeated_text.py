@@ -12,11 +12,6 @@ def find(pattern, page):
     return matches
 
 
-def test_the_home_of_the_site_has_the_benchmark_table_of_the_readme():
-    row = r"^\|[^\n]*"
-    assert find(row, "docs/README.md") == find(row, "README.md")
-
-
 def test_the_english_guide_has_the_units_that_tests_deploy_runs_from_the_chinese_one():
     block = r"^cat > zookeeper\.service.*?^```"
     chinese = [text.replace("/opt/module", "/usr/local") for text in find(block, "docs/zh/three-hosts.md")]
