@@ -41,7 +41,7 @@ SESSIONS = {
     "troubleshooting": (1, ["docs/troubleshooting.md"]),
     "readme-zh": (1, ["README.zh-CN.md"]),
     "getting-started-zh": (1, ["docs/zh/getting-started.md"]),
-    "manual-setup": (3, ["docs/manual-setup.md", "docs/backup-restore.md"]),
+    "manual-setup": (3, ["docs/manual-setup.md", "docs/backup-restore.md", "docs/reference/recovery.md"]),
 }
 QUICK_SESSIONS = ("readme", "getting-started", "install", "concepts-topics", "concepts-zookeeper", "concepts-failures")
 

@@ -96,7 +96,7 @@ def test_the_best_log_leads_after_zookeeper_returns_to_an_older_state(cluster, s
     second.stop()
     best = cluster.logs("t", 0)[second.id]
     kzlib.run(*zk_cli, "set", state, backup, check=0)
-    if starts_first == "the old log":  # it cannot know that ZooKeeper is old, so docs/reference/recovery.md says this
+    if starts_first == "the old log":  # it cannot know that ZooKeeper is old, so docs/backup-restore.md says this
         for b in cluster.brokers:
             (b.data / ".kafka_cleanshutdown").unlink()
     for b in (first, third, second) if starts_first == "the old log" else (third, first, second):

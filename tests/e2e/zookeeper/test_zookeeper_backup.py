@@ -334,7 +334,7 @@ def test_a_restore_that_no_follower_received_is_discarded(kz, tmp_path, epoch):
 
 
 def test_the_commands_in_the_guide(kz, start, tmp_path):
-    guide = (kzlib.REPO / "docs/reference/recovery.md").read_text()
+    guide = (kzlib.REPO / "docs/backup-restore.md").read_text()
     server = start()
     fill(server.address, "app", nodes=2)
     before = contents(server.address)
