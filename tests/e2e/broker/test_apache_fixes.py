@@ -1,4 +1,4 @@
-"""Fixes of Apache Kafka 3.4.1 to 3.9.1 that kz has adopted. docs/reference/apache-fixes.md lists them."""
+"""Fixes of Apache Kafka 3.4.1 to 3.9.1 that kz has adopted. apache-fixes.md in this folder lists them."""
 
 import contextlib
 import socket
