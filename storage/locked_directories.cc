@@ -1,7 +1,6 @@
 #include "storage/locked_directories.h"
 
 #include <fcntl.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 
 #include <cerrno>
@@ -51,8 +50,7 @@ bool is_locked(const std::string& file) {
   if (!fd) return false;
   struct flock whole{};
   whole.l_type = F_WRLCK;
-  return (::fcntl(fd.get(), F_GETLK, &whole) == 0 && whole.l_type != F_UNLCK) ||
-         (::flock(fd.get(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK);
+  return ::fcntl(fd.get(), F_GETLK, &whole) == 0 && whole.l_type != F_UNLCK;
 }
 
 }  // namespace kz::storage

@@ -36,7 +36,7 @@ class LockedDirectories {
   std::vector<std::weak_ptr<const Directory>> directories_ KZ_GUARDED_BY(mutex_);
 };
 
-// Whether a process holds this lock file, by flock (kz 0.4.0), fcntl (Java) or both. False if it cannot be opened.
+// Whether a process holds an fcntl lock on this file, as kz and Java do. False if it cannot be opened.
 bool is_locked(const std::string& file);
 
 }  // namespace kz::storage

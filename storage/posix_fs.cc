@@ -180,8 +180,8 @@ bool set_fcntl_lock(int fd, short type) {
   return ::fcntl(fd, F_OFD_SETLK, &whole) == 0 || (errno == EINVAL && ::fcntl(fd, F_SETLK, &whole) == 0);
 }
 
-// Java locks with fcntl and kz 0.4.0 with flock, and on a local file system neither kind sees the other. Takes both
-// or neither. Sets errno on failure.
+// Takes both locks or neither. Java sees only the fcntl lock. That one alone would not exclude another kz: it is shared
+// if the file is read-only, and the classic kind is lost when the file is read. Sets errno on failure.
 bool try_both_locks(int fd, short fcntl_type) {
   if (!set_fcntl_lock(fd, fcntl_type)) return false;
   if (::flock(fd, LOCK_EX | LOCK_NB) == 0) return true;

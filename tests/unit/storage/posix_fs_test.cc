@@ -138,7 +138,7 @@ TEST_CASE("file system contract: simulated") {
   contract(disk, "/data");
 }
 
-TEST_CASE("posix: a lock excludes, and is excluded by, both Java's kind and that of kz 0.4.0") {
+TEST_CASE("posix: a lock excludes, and is excluded by, both an fcntl lock and a flock") {
   TempDir dir;
   const std::string path = dir.path + "/.lock";
   for (const bool java : {true, false}) {
