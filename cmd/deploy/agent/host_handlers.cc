@@ -50,12 +50,12 @@ Fallible<void> check_own_record(const AgentSession& session) {
   KZ_TRY(const HostRecord record, read_record(session.host));
   KZ_RETURN_IF_ERROR(check_identity(session.cluster, session.host, record));
   for (const Role role : kRoles) {
-    // The file may have lost its Apache tables. The releases of such a host have settings that it does not show.
+    // The servers of an adopted host have settings that the file does not show. Without them, the default retention
+    // would delete records.
     const std::string apache = role_dir(session.host, role) + "/releases/apache";
     if (path_exists(apache))
       return failure(apache + " shows that the host was adopted",
-                     "docs/migration.md shows how to move from Apache by hand. Keep kz 0.4.0 for a cluster that it has "
-                     "adopted; see \"Clusters that 0.4.0 has adopted\" there",
+                     "keep kz 0.4.0 for this cluster, or run its servers by hand; see release 0.5.0 in CHANGELOG.md",
                      Errc::kForeign);
 
     if (!session.host.has(role)) continue;

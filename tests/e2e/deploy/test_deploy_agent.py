@@ -452,7 +452,7 @@ def test_a_host_that_was_adopted_is_rejected(bare):
     (bare.broker / "releases/apache").mkdir(parents=True)
     agent = Agent(bare.kz)
     bare.agents.append(agent)
-    assert "docs/migration.md" in agent.fails("open", cluster=bare.cluster(), host="node1")["remedy"]
+    assert "CHANGELOG.md" in agent.fails("open", cluster=bare.cluster(), host="node1")["remedy"]
 
 
 def test_a_release_is_stored_as_the_last_version_of_kz_reads_it(host):

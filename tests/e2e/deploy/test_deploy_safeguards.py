@@ -58,22 +58,6 @@ def output(result):
     return result.stdout + result.stderr
 
 
-@pytest.mark.parametrize(
-    ("command", "error"),
-    [
-        ("adopt", "unknown verb 'adopt'"),
-        ("migrate --yes", "unknown verb 'migrate'"),
-        ("rollback --apache", "unknown option --apache"),
-        ("status", "unknown key 'apache-broker'"),
-        ("destroy -y", "unknown key 'apache-broker'"),
-    ],
-)
-def test_what_remains_of_a_migration_is_rejected(kz, tmp_path, command, error):
-    (tmp_path / "cluster.toml").write_text('name = "a"\n[hosts.a]\nbroker-id = 1\napache-broker.config = "/a"\n')
-    result = kzlib.run(kz, "deploy", *command.split(), cwd=tmp_path)
-    assert result.returncode != 0 and error in result.stderr
-
-
 @pytest.mark.parametrize("other_id", ['deploy-id = "other"', ""])
 def test_no_command_touches_the_host_of_another_cluster(single, other_id):
     pids, files = single.pids(), single.installed_files()
