@@ -122,7 +122,7 @@ std::string spec_fingerprint(ClusterSpec spec) {
   for (HostSpec& host : spec.hosts) host.ssh = {};
   std::ranges::sort(spec.hosts, {}, &HostSpec::name);
 
-  // The hosts remember the fingerprints of 0.4.0, whose servers had one more member.
+  // The hosts store fingerprints, so the text that is hashed must not change. It has one more member for each server.
   boost::json::value json = boost::json::value_from(spec);
   for (boost::json::value& host : json.at("hosts").as_array()) {
     for (const Role role : kRoles) {

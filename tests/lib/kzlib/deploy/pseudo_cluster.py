@@ -19,8 +19,11 @@ PATIENT_PRODUCER = (
 
 class PseudoCluster:
     def __init__(self, kz, directory, count, *options):
+        """count: the number of hosts, or None to use the cluster.toml that is in the directory."""
         self.kz, self.dir = kz, directory
         self.file = directory / "cluster.toml"
+        if count is None:
+            return
         # With an offset, every port is written out and can be replaced by a free one.
         self.deploy("init", "--local", count, "--port-offset", 1, "--data-dir", directory / "hosts", *options)
         self.file.write_text(with_free_ports(self.file.read_text()))
@@ -31,9 +34,12 @@ class PseudoCluster:
     def deploy(self, *args, check=0):
         return kzlib.run(*self.argv(*args), check=check, timeout=3 * kzlib.LIMIT)
 
+    @property
+    def bootstrap(self):
+        return "localhost:" + re.search(r"(?m)^port = (\d+)", self.file.read_text())[1]
+
     def tool(self, name, *args, **options):
-        port = re.search(r"(?m)^port = (\d+)", self.file.read_text())[1]
-        return kzlib.run(self.kz, name, "-b", f"localhost:{port}", *args, check=0, **options).stdout
+        return kzlib.run(self.kz, name, "-b", self.bootstrap, *args, check=0, **options).stdout
 
     def create_topic(self, name, *args):
         self.tool("topics", "--create", "--topic", name, *args)
