@@ -10,9 +10,10 @@
 #include "cmd/environment/config_providers.h"
 #include "cmd/tool/run_command.h"
 #include "cmd/zk_client/znodes.h"
-#include "core/admin/topics.h"
+#include "core/admin/missing_topics.h"
 #include "core/base/failure.h"
 #include "core/kafka/uuid.h"
+#include "core/kafka/znode/paths.h"
 #include "core/text/number.h"
 #include "core/text/text.h"
 #include "storage/fs.h"
@@ -48,8 +49,11 @@ admin::NewTopic new_topic(const std::string& name, const std::string& specificat
   return topic;
 }
 
-// ZooKeeper is reachable whatever the listeners advertise or require.
-Done create_in_zookeeper(Znodes& znodes, const admin::NewTopic& topic) {
+using LiveBrokers = std::expected<std::vector<kafka::BrokerRack>, ToolError>;
+
+// Adds the topic to `missing`, unless it exists.
+Done plan_in_zookeeper(Znodes& znodes, const admin::NewTopic& topic, const LiveBrokers& live,
+                       std::vector<TopicZnodes>& missing) {
   KZ_TRY(const auto existing, znodes.topic(topic.name));
   if (existing) return {};
   const config::ConfigMap overrides(topic.configs.begin(), topic.configs.end());
@@ -59,30 +63,52 @@ Done create_in_zookeeper(Znodes& znodes, const admin::NewTopic& topic) {
   if (const auto size = broker::check_new_partitions(topic.partitions, 0); !size.ok()) {
     return std::unexpected(message_only_error(size.message));
   }
-  KZ_TRY(const auto brokers, znodes.live_brokers(true));
-  const auto assigned = kafka::assign_replicas(brokers, topic.partitions, topic.replication_factor, znodes.rng());
+  if (!live) return std::unexpected(live.error());
+  const auto assigned = kafka::assign_replicas(*live, topic.partitions, topic.replication_factor, znodes.rng());
   if (!assigned) return std::unexpected(message_only_error(assigned.error().message));
   zkdata::TopicNode node;
   for (const auto& [index, replicas] : *assigned) node.partitions[index].replicas = replicas;
-  const zk::KeeperCode code = znodes.create_topic(topic.name, node, overrides);
-  if (code == zk::KeeperCode::kOk || code == zk::KeeperCode::kNodeExists) return {};
-  return std::unexpected(keeper_error(code, topic.name));
+  missing.push_back({topic.name, std::move(node), overrides});
+  return {};
 }
 
-Done create_through_broker(AdminSession& session, const admin::NewTopic& topic) {
-  const auto created = session.run(admin::create_topic, topic);
-  if (created || created.error().kafka_error == kafka::ErrorCode::kTopicAlreadyExists) return {};
-  return std::unexpected(created.error());
+// ZooKeeper is reachable whatever the listeners advertise or require.
+std::vector<Done> create_in_zookeeper(Znodes& znodes, const std::vector<admin::NewTopic>& topics) {
+  const LiveBrokers live = znodes.live_brokers(true);
+  std::vector<std::string> paths;
+  for (const admin::NewTopic& topic : topics) paths.push_back(zkpath::topic(topic.name));
+  znodes.read_ahead(std::move(paths));
+  std::vector<Done> results;
+  std::vector<TopicZnodes> missing;
+  for (const admin::NewTopic& topic : topics) results.push_back(plan_in_zookeeper(znodes, topic, live, missing));
+
+  const std::vector<zk::KeeperCode> codes = znodes.create_topics(missing);
+  for (size_t i = 0, next = 0; next < missing.size(); ++i) {
+    if (topics[i].name != missing[next].name) continue;
+    if (const zk::KeeperCode code = codes[next++]; code != zk::KeeperCode::kOk && code != zk::KeeperCode::kNodeExists)
+      results[i] = std::unexpected(keeper_error(code, topics[i].name));
+  }
+  return results;
 }
 
-// A topic that waits for more brokers does not hold up the others.
-int create_each(const Settings& topics, const std::function<Done(const admin::NewTopic&)>& create) {
+std::vector<Done> create_through_broker(AdminSession& session, const std::vector<admin::NewTopic>& topics) {
+  std::vector<Done> results;
+  for (const auto& is_new : session.run(admin::create_missing_topics, topics))
+    results.push_back(is_new ? Done() : Done(std::unexpect, is_new.error()));
+  return results;
+}
+
+// `create` returns a result for each topic. A topic that waits for more brokers does not hold up the others.
+int create_each(const Settings& topics,
+                const std::function<std::vector<Done>(const std::vector<admin::NewTopic>&)>& create) {
   std::map<std::string, std::string> pending;  // with the last error
   for (const auto& entry : topics) pending[entry.first] = "";
   const Fallible<void> created = retry_for(kStepTimeout, [&]() -> Fallible<void> {
-    for (auto it = pending.begin(); it != pending.end();) {
+    std::vector<admin::NewTopic> wanted;
+    for (const auto& entry : pending) wanted.push_back(new_topic(entry.first, topics.at(entry.first).value));
+    auto it = pending.begin();
+    for (const Done& done : create(wanted)) {
       auto& [name, last_error] = *it;
-      const Done done = create(new_topic(name, topics.at(name).value));
       if (done) {
         print_message(log::Level::kInfo, fmt::format("KAFKA_CREATE_TOPICS: topic {} exists", name));
       } else if (std::exchange(last_error, done.error().message) != done.error().message) {
@@ -154,11 +180,11 @@ int create_topics(const ServerPlan& broker, const std::string& ready_url) {
   if (is_kraft_style(broker)) {
     const auto session = AdminSession::open(plaintext_address(broker.config), "");
     if (!session) return give_up(session.error().message);
-    return create_each(topics, [&](const admin::NewTopic& topic) { return create_through_broker(**session, topic); });
+    return create_each(topics, [&](const auto& wanted) { return create_through_broker(**session, wanted); });
   }
   const auto znodes = open_zookeeper(value_of(broker.config, "zookeeper.connect"), broker.config);
   if (!znodes) return give_up(znodes.error().message);
-  return create_each(topics, [&](const admin::NewTopic& topic) { return create_in_zookeeper(**znodes, topic); });
+  return create_each(topics, [&](const auto& wanted) { return create_in_zookeeper(**znodes, wanted); });
 }
 
 }  // namespace kz::cmd::container

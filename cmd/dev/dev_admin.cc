@@ -6,6 +6,7 @@
 #include "cmd/dev/faults/kafka_faults.h"
 #include "cmd/kafka_client/client_session.h"
 #include "core/admin/diagnosis.h"
+#include "core/admin/missing_topics.h"
 #include "core/admin/offline_partitions.h"
 #include "core/broker/topic_name.h"
 #include "core/text/number.h"
@@ -35,18 +36,6 @@ auto run_as_client(DevCluster& cluster, Operation operation) {
   return result;
 }
 
-// Returns for each topic whether it is new. One at a time, so that each has the whole timeout.
-Task<Fallible<std::vector<bool>>> create_missing_topics(admin::Client& client, std::vector<admin::NewTopic> topics) {
-  std::vector<bool> is_new;
-  for (const admin::NewTopic& topic : topics) {
-    const auto created = co_await admin::create_topic(client, topic);
-    if (!created && created.error().kafka_error != kafka::ErrorCode::kTopicAlreadyExists)
-      co_return failure("cannot create the topic " + topic.name + ": " + created.error().message);
-    is_new.push_back(created.has_value());
-  }
-  co_return std::move(is_new);
-}
-
 bool has_offline_partition(const ServerStatus& server) {
   if (!server.image) return false;
   for (const auto& [name, topic] : server.image->topics()) {
@@ -71,11 +60,12 @@ Fallible<admin::NewTopic> parse_topic(const std::string& text) {
 
 Fallible<void> create_topics(DevCluster& cluster, const std::vector<admin::NewTopic>& topics) {
   if (topics.empty()) return {};
-  KZ_TRY(const std::vector<bool> is_new,
-         run_as_client(cluster, [&](admin::Client& client) { return create_missing_topics(client, topics); }));
+  const auto is_new =
+      run_as_client(cluster, [&](admin::Client& client) { return admin::create_missing_topics(client, topics); });
   for (size_t i = 0; i < topics.size(); ++i) {
     const admin::NewTopic& topic = topics[i];
-    const bool created = is_new[i];
+    if (!is_new[i]) return failure("cannot create the topic " + topic.name + ": " + is_new[i].error().message);
+    const bool created = *is_new[i];
     int32_t partitions = 0;
     KZ_RETURN_IF_ERROR(cluster.wait_until(ms(kCreationTimeoutMs), [&]() -> Fallible<void> {
       for (const ServerStatus& b : cluster.snapshot().brokers) {

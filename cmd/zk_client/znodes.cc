@@ -261,26 +261,37 @@ KeeperCode Znodes::set_acl(const std::string& path, std::vector<zk::Acl> acl) {
   return admin::znode_code(zookeeper_.run(admin::set_znode_acl, path, std::move(acl), -1));
 }
 
-KeeperCode Znodes::create_topic(const std::string& name, const zkdata::TopicNode& node,
-                                const config::ConfigMap& config) {
+std::vector<KeeperCode> Znodes::create_topics(const std::vector<TopicZnodes>& topics) {
   using Op = client::ZkClient::Op;
-  const std::string topic_path = zkpath::topic(name), config_path = zkpath::config("topics", name);
-  const auto submit = [&](Op write_config) {
+  std::vector<KeeperCode> codes(topics.size(), KeeperCode::kNoNode);
+  const auto write = [&](client::ZkClient& zookeeper, size_t index) {
+    const TopicZnodes& wanted = topics[index];
+    const std::string topic_path = zkpath::topic(wanted.name), config_path = zkpath::config("topics", wanted.name);
+    const std::string json = zkdata::encode_config(wanted.overrides);
     std::vector<Op> ops;
-    ops.push_back(Op::create(topic_path, zkdata::encode_topic(node), broker::znode_acl(topic_path, secure_)));
-    ops.push_back(std::move(write_config));
-    return admin::znode_code(zookeeper_.run(admin::change_znodes, std::move(ops)));
+    ops.push_back(Op::create(topic_path, zkdata::encode_topic(wanted.node), broker::znode_acl(topic_path, secure_)));
+    // A leftover configuration without a topic is overwritten. If the topic itself exists, this fails with kNodeExists
+    // again.
+    ops.push_back(codes[index] == KeeperCode::kNodeExists
+                      ? Op::set(config_path, json)
+                      : Op::create(config_path, json, broker::znode_acl(config_path, secure_)));
+    return admin::change_znodes(zookeeper, std::move(ops));
   };
-  const std::string json = zkdata::encode_config(config);
-  const Op create_config = Op::create(config_path, json, broker::znode_acl(config_path, secure_));
-  KeeperCode code = submit(create_config);
-  if (code == KeeperCode::kNoNode) {  // no broker has created the parent znodes yet
+  const auto write_those_with = [&](KeeperCode code) {
+    std::vector<size_t> due;
+    for (size_t i = 0; i < codes.size(); ++i) {
+      if (codes[i] == code) due.push_back(i);
+    }
+    const auto results = run_pipelined(zookeeper_, due, write);
+    for (size_t i = 0; i < due.size(); ++i) codes[due[i]] = admin::znode_code(results[i]);
+  };
+  write_those_with(KeeperCode::kNoNode);
+  if (std::ranges::contains(codes, KeeperCode::kNoNode)) {  // no broker has created the parent znodes yet
     for (const char* parent : {zkpath::kTopics, "/config/topics"}) create(parent, "");
-    code = submit(create_config);
+    write_those_with(KeeperCode::kNoNode);
   }
-  // A leftover configuration without a topic is overwritten. If the topic itself exists, this fails with kNodeExists
-  // too.
-  return code == KeeperCode::kNodeExists ? submit(Op::set(config_path, json)) : code;
+  write_those_with(KeeperCode::kNodeExists);
+  return codes;
 }
 
 std::expected<std::optional<zkdata::TopicNode>, ToolError> Znodes::topic(const std::string& name) {

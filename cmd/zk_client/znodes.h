@@ -42,6 +42,13 @@ struct ZnodeUpdate {
   bool writes_unchanged = false;
 };
 
+// The contents of a new topic's znodes.
+struct TopicZnodes {
+  std::string name;
+  zkdata::TopicNode node;
+  config::ConfigMap overrides;
+};
+
 class Znodes {
  public:
   // Connects with the SASL and TLS settings from KAFKA_OPTS; `overrides` takes precedence for TLS and the frame limit.
@@ -78,9 +85,9 @@ class Znodes {
   SubtreeAclErrors reset_subtree_acls(std::vector<std::string> roots);
   zk::KeeperCode set_acl(const std::string& path, std::vector<zk::Acl> acl);
 
-  // Writes the topic's znode and its configuration atomically. Returns kNodeExists, without changes, if the topic
-  // exists.
-  zk::KeeperCode create_topic(const std::string& name, const zkdata::TopicNode& node, const config::ConfigMap& config);
+  // Writes each topic's znode and its configuration atomically, with pipelined requests. A topic that exists gets
+  // kNodeExists, and is not changed.
+  std::vector<zk::KeeperCode> create_topics(const std::vector<TopicZnodes>& topics);
   std::expected<std::optional<zkdata::TopicNode>, ToolError> topic(const std::string& name);
   // Returns the registered brokers sorted by id. With rack_aware, it is an error if only some of them have a rack.
   std::expected<std::vector<kafka::BrokerRack>, ToolError> live_brokers(bool rack_aware);

@@ -5,6 +5,7 @@
 
 #include "core/admin/cluster.h"
 #include "core/admin/configs.h"
+#include "core/admin/missing_topics.h"
 #include "core/admin/retries.h"
 #include "core/kafka/message/create_partitions.h"
 #include "core/kafka/message/create_topics.h"
@@ -90,6 +91,42 @@ class TopicChange {
   std::vector<std::string> failed_, succeeded_;
   std::set<std::string> throttled_;
 };
+
+using CreationResults = std::map<std::string, AdminResult<void>>;
+
+// Unless `each` is null, it receives the result of each topic that a response names.
+Task<AdminResult<void>> send_create_topics(Client& client, std::vector<NewTopic> topics, CreationResults* each) {
+  kafka::CreateTopicsRequest request;
+  request.validate_only = topics.front().validate_only;
+  int16_t min_version = request.validate_only ? 1 : 0;
+  for (const NewTopic& topic : topics) {
+    if (topic.name.empty()) {
+      co_return std::unexpected(AdminError::of(ErrorCode::kInvalidTopicException,
+                                               "The given topic name '' cannot be represented in a request."));
+    }
+    auto& t = request.topics.emplace_back();
+    t.name = topic.name;
+    t.num_partitions = topic.assignment.empty() ? topic.partitions : -1;
+    t.replication_factor = topic.assignment.empty() ? topic.replication_factor : int16_t{-1};
+    for (const auto& [index, brokers] : topic.assignment) t.assignments.push_back({index, brokers});
+    for (const auto& [name, value] : topic.configs) t.configs.push_back({name, value});
+    if (topic.assignment.empty() && (topic.partitions < 0 || topic.replication_factor < 0)) min_version = 4;
+  }
+
+  for (TopicChange change(client, !request.validate_only);;) {
+    KZ_CO_TRY(const auto response, co_await client.send<kafka::CreateTopicsResponse>(
+                                       "createTopics", Route::controller(), min_version, request));
+    change.add(response.body.topics, response.body.throttle_time_ms,
+               response.retried && !topics.front().may_exist ? ErrorCode::kTopicAlreadyExists : ErrorCode::kNone);
+    if (each != nullptr) {
+      for (const auto& t : response.body.topics)
+        (*each)[t.name] = t.error_code == ErrorCode::kNone ? AdminResult<void>() : error_of(t);
+    }
+    if (change.is_finished()) co_return change.result();
+    std::erase_if(request.topics, [&](const auto& t) { return !change.is_throttled(t.name); });
+    co_await client.sleep(change.delay());
+  }
+}
 
 Task<AdminResult<void>> send_create_partitions(Client& client, AddPartitionsPlan plan, bool validate_only) {
   kafka::CreatePartitionsRequest request;
@@ -292,32 +329,38 @@ Task<AdminResult<void>> create_topic(Client& client, NewTopic topic) {
 }
 
 Task<AdminResult<void>> create_topics(Client& client, std::vector<NewTopic> topics) {
-  kafka::CreateTopicsRequest request;
-  request.validate_only = topics.front().validate_only;
-  int16_t min_version = request.validate_only ? 1 : 0;
-  for (const NewTopic& topic : topics) {
-    if (topic.name.empty()) {
-      co_return std::unexpected(AdminError::of(ErrorCode::kInvalidTopicException,
-                                               "The given topic name '' cannot be represented in a request."));
-    }
-    auto& t = request.topics.emplace_back();
-    t.name = topic.name;
-    t.num_partitions = topic.assignment.empty() ? topic.partitions : -1;
-    t.replication_factor = topic.assignment.empty() ? topic.replication_factor : int16_t{-1};
-    for (const auto& [index, brokers] : topic.assignment) t.assignments.push_back({index, brokers});
-    for (const auto& [name, value] : topic.configs) t.configs.push_back({name, value});
-    if (topic.assignment.empty() && (topic.partitions < 0 || topic.replication_factor < 0)) min_version = 4;
-  }
+  return send_create_topics(client, std::move(topics), nullptr);
+}
 
-  for (TopicChange change(client, !request.validate_only);;) {
-    KZ_CO_TRY(const auto response, co_await client.send<kafka::CreateTopicsResponse>(
-                                       "createTopics", Route::controller(), min_version, request));
-    change.add(response.body.topics, response.body.throttle_time_ms,
-               response.retried && !topics.front().may_exist ? ErrorCode::kTopicAlreadyExists : ErrorCode::kNone);
-    if (change.is_finished()) co_return change.result();
-    std::erase_if(request.topics, [&](const auto& t) { return !change.is_throttled(t.name); });
-    co_await client.sleep(change.delay());
+Task<std::vector<AdminResult<bool>>> create_missing_topics(Client& client, std::vector<NewTopic> topics) {
+  constexpr int64_t kPartitionsWanted = 500;  // all partitions of a request need a leader within its timeout
+  std::vector<AdminResult<bool>> is_new;
+  while (is_new.size() < topics.size()) {
+    std::vector<NewTopic> batch;
+    std::set<std::string> names;  // a controller rejects a name that a request repeats
+    int64_t partitions = 0;
+    for (size_t i = is_new.size();
+         i < topics.size() && partitions < kPartitionsWanted && names.insert(topics[i].name).second; ++i) {
+      batch.emplace_back(topics[i]).may_exist = true;
+      partitions += std::max(topics[i].partitions, 1);
+    }
+    CreationResults each;
+    const AdminResult<void> sent = co_await send_create_topics(client, batch, &each);
+    for (const NewTopic& topic : batch) {
+      const auto found = each.find(topic.name);
+      if (found == each.end()) {
+        is_new.resize(topics.size(), std::unexpected(sent.error_or(AdminError::of(ErrorCode::kUnknownServerError))));
+        break;
+      }
+      const AdminResult<void>& created = found->second;
+      if (created || created.error().kafka_error == ErrorCode::kTopicAlreadyExists) {
+        is_new.emplace_back(created.has_value());
+      } else {
+        is_new.emplace_back(std::unexpect, created.error());
+      }
+    }
   }
+  co_return std::move(is_new);
 }
 
 Task<AdminResult<void>> delete_topics(Client& client, std::vector<std::string> names) {

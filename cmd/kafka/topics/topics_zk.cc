@@ -104,7 +104,7 @@ class ZkTopics {
     config::ConfigMap configs(options_.configs.begin(), options_.configs.end());
     TopicNode node;
     for (const auto& [index, ids] : assignment) node.partitions[index].replicas = ids;
-    const KeeperCode code = zk_.create_topic(name, node, configs);
+    const KeeperCode code = zk_.create_topics({{name, node, configs}}).front();
     if (code == KeeperCode::kNodeExists) {
       if (options_.if_not_exists) return {};
       return already_exists(name);
