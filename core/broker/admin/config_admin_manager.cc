@@ -149,6 +149,24 @@ Task<> remove_empty_parents(ZkPort& zk, std::string entity) {
   co_await removing;
 }
 
+// Splits the indexes of the alterations into rounds, whose entries can run concurrently. An entry runs after the
+// earlier ones for its znode, its parent and its children, such as "users/alice" and "users/alice/clients/app".
+std::vector<std::vector<size_t>> client_alteration_rounds(
+    const std::vector<ConfigAdminManager::ClientAlteration>& alterations) {
+  std::vector<std::vector<size_t>> rounds;
+  std::map<std::string_view, size_t> after_znode, after_subtree;  // the first round that follows all its entries
+  for (size_t i = 0; i < alterations.size(); ++i) {
+    const std::string_view entity = alterations[i].path;
+    const std::string_view top = entity.substr(0, entity.find('/', entity.find('/') + 1));
+    const size_t due = entity == top ? after_subtree[top] : std::max(after_znode[top], after_znode[entity]);
+    after_znode[entity] = due + 1;
+    after_subtree[top] = std::max(after_subtree[top], due + 1);
+    if (due == rounds.size()) rounds.emplace_back();
+    rounds[due].push_back(i);
+  }
+  return rounds;
+}
+
 }  // namespace
 
 ApiError znode_write_error(ZkCode code) {
@@ -436,10 +454,13 @@ void ConfigAdminManager::alter_client_configs(std::vector<ClientAlteration> alte
 
 Task<std::vector<ApiError>> ConfigAdminManager::run_client_alteration(std::vector<ClientAlteration> alterations,
                                                                       bool validate_only) {
-  std::vector<ApiError> results;
-  for (const ClientAlteration& alteration : alterations) {
-    ApiError result = co_await alter_client(alteration, validate_only);
-    results.push_back(std::move(result));
+  std::vector<ApiError> results(alterations.size());
+  const std::vector<std::vector<size_t>> rounds = client_alteration_rounds(alterations);
+  for (const std::vector<size_t>& indexes : rounds) {
+    auto altering = run_concurrently<ApiError>(
+        executor_, indexes.size(), [&](size_t k) { return alter_client(alterations[indexes[k]], validate_only); });
+    std::vector<ApiError> errors = co_await altering;
+    for (size_t k = 0; k < indexes.size(); ++k) results[indexes[k]] = std::move(errors[k]);
   }
   co_return results;
 }

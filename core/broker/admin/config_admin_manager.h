@@ -53,7 +53,8 @@ class ConfigAdminManager {
     // Returns the new configuration. Called again if another writer changed the znode concurrently.
     std::function<std::expected<ConfigMap, ApiError>(const ConfigMap& stored)> change;
   };
-  // Changes the entities one at a time and notifies all brokers. Completes when this broker has applied the changes.
+  // Changes the entities concurrently and notifies all brokers. Entries for the same entity apply in their order.
+  // Completes when this broker has applied the changes.
   void alter_client_configs(std::vector<ClientAlteration> alterations, AlterMode mode, AlterDone done);
 
   // Reads all user, client and IP entities from ZooKeeper.

@@ -1,4 +1,4 @@
-"""A request for many topics or ACLs takes few round trips to ZooKeeper, and keeps the result of each entry right."""
+"""A request for many topics, ACLs or users takes few round trips to ZooKeeper, and keeps each entry's result right."""
 
 import contextlib
 import json
@@ -62,6 +62,29 @@ class DistantBroker:
         assert not any(codes(results)) and not any(any(codes(r["MatchingAcls"])) for r in results)
         return [[acl["ResourceName"] for acl in result["MatchingAcls"]] for result in results]
 
+    def set_quotas(self, changes):
+        """Each change is ("USER" or "USER/CLIENT", rate). The rate None removes the quota."""
+        entries = [
+            dict(
+                Entity=[dict(EntityType=t, EntityName=n) for t, n in zip(("user", "client-id"), entity.split("/"))],
+                Ops=[dict(Key="producer_byte_rate", Value=float(rate or 0), Remove=rate is None)],
+            )
+            for entity, rate in changes
+        ]
+        return codes(self.ask("AlterClientQuotas", 1, Entries=entries)["Entries"])
+
+    def add_credentials(self, users):
+        secret = dict(Mechanism=1, Iterations=4096, Salt=b"salt", SaltedPassword=b"x" * 32)
+        upsertions = [dict(Name=user, **secret) for user in users]
+        return codes(self.ask("AlterUserScramCredentials", 0, Upsertions=upsertions)["Results"])
+
+    def remove_credentials(self, users):
+        deletions = [dict(Name=user, Mechanism=1) for user in users]
+        return codes(self.ask("AlterUserScramCredentials", 0, Deletions=deletions)["Results"])
+
+    def config(self, entity):
+        return json.loads(self.zk.get(f"/config/{entity}")[0])["config"]
+
     def children(self, path):
         return sorted(self.zk.get_children(path))
 
@@ -108,6 +131,37 @@ def test_the_entries_of_a_request_share_their_round_trips(broker, connection):
     assert broker.children("/kafka-acl/Topic") == names
     check(broker.revoke, [[name] for name in names])
     assert broker.children("/kafka-acl/Topic") == []
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("connection", ["stays", "is lost"])
+def test_the_quotas_and_credentials_of_a_request_share_their_round_trips(broker, connection):
+    users = [f"many.{i:03}" for i in range(COUNT)]
+    entities = [entity for user in users for entity in (user, f"{user}/app", f"many.shared/{user}")]
+
+    def check(request, entries):
+        broker.relay.reset()
+        broker.relay.drop_after(COUNT // 2 if connection == "is lost" else 0, "/many.")
+        assert request(entries) == [0] * len(entries)
+        assert broker.relay.drop_countdown == 0
+        assert broker.relay.round_trips < ROUND_TRIPS_MAX
+
+    check(broker.add_credentials, users)
+    check(broker.set_quotas, [(entity, 5) for entity in entities])
+    for user in users:
+        assert set(broker.config(f"users/{user}")) == {"SCRAM-SHA-256", "producer_byte_rate"}
+        assert broker.config(f"users/{user}/clients/app") == {"producer_byte_rate": "5"}
+    assert broker.children("/config/users/many.shared/clients") == users
+    check(broker.remove_credentials, users)
+    check(broker.set_quotas, [(entity, None) for entity in entities])
+    assert broker.children("/config/users") == []
+
+
+def test_the_quotas_of_one_user_change_in_the_order_of_the_request(broker):
+    changes = [("a", 1), ("b/x", 1), ("a", None), ("c", 0.5), ("b", 2), ("a", 3), ("b/x", None), ("d", 4), ("b", None)]
+    assert broker.set_quotas(changes) == [0, 0, 0, INVALID_REQUEST, 0, 0, 0, 0, 0]
+    assert broker.children("/config/users") == ["a", "d"]
+    assert broker.config("users/a") == {"producer_byte_rate": "3"}
 
 
 def test_each_topic_of_a_creation_has_its_own_result(broker):
