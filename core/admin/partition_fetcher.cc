@@ -3,17 +3,19 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <functional>
 #include <map>
+#include <ranges>
 
 #include "core/admin/cluster.h"
 #include "core/admin/retries.h"
-#include "core/client/consumer/fetched_chunk.h"
+#include "core/client/consumer/broker_fetch.h"
 
 namespace kz::admin {
 namespace {
 
-// Kafka 4.0 removed the versions before 4. Version 13 needs topic IDs, which Kafka 2.7 does not have.
-constexpr int16_t kFetchVersionMin = 4, kFetchWithEpochs = 12, kFetchWithTopicIds = 13;
+// Request.DebuggingConsumerId: the replica id that may fetch from followers.
+constexpr int32_t kDebuggingConsumer = -2;
 // With min_bytes = 0 a broker responds at once. It only waits for records in tiered storage (KIP-405).
 constexpr int32_t kRemoteReadWaitMs = 500;
 // Without topic ids, a longer pause between two fetches needs a check. A scan that follows polls more often.
@@ -31,35 +33,6 @@ struct RequestedPartition {
   LeaderEpoch earlier_epoch = -1;  // set if the leader must confirm that it has the records of that epoch
   bool checks_recreation = false;  // the fetch starts one record earlier
 };
-
-struct LeaderFetch {
-  kafka::FetchRequest request{};
-  std::map<TopicPartition, RequestedPartition> targets{};
-  std::map<kafka::Uuid, std::string> names{};  // of the topics
-  Future<Result<kafka::FetchResponse>> response{};
-};
-
-void add_fetch_target(LeaderFetch& fetch, const FetchTarget& target, kafka::Uuid topic_id,
-                      RequestedPartition requested) {
-  fetch.targets.emplace(target.tp, requested);
-  fetch.names.emplace(topic_id, target.tp.topic);
-  auto& topic = topic_entry(fetch.request.topics, target.tp.topic);
-  topic.topic_id = topic_id;
-  auto& partition = topic.partitions.emplace_back();
-  partition.current_leader_epoch = requested.epoch;
-  partition.last_fetched_epoch = requested.earlier_epoch;
-  partition.partition = target.tp.partition;
-  partition.fetch_offset = target.offset - (requested.checks_recreation ? 1 : 0);
-  partition.partition_max_bytes = target.max_bytes;
-}
-
-kafka::FetchRequest fetch_request_in(int16_t version, kafka::FetchRequest request) {
-  if (version >= kFetchWithEpochs) return request;
-  for (auto& topic : request.topics) {
-    for (auto& partition : topic.partitions) partition.current_leader_epoch = partition.last_fetched_epoch = -1;
-  }
-  return request;
-}
 
 // Returns whether the leader has responded to the check of the earlier epoch instead of returning records, and has
 // found no loss. Source: Partition.readRecords @ 3.9.1.
@@ -90,6 +63,20 @@ void read_fetched_partition(const kafka::FetchResponse::PartitionData& data, boo
 
 }  // namespace
 
+// The callbacks of its requests share it.
+struct PartitionFetcher::Round {
+  struct Request {
+    std::map<TopicPartition, RequestedPartition> partitions{};
+    std::optional<Result<kafka::FetchResponse>> response{};
+    Duration took{};
+    std::function<void(bool)> on_response{};
+  };
+  std::vector<FetchTarget> targets;
+  std::vector<FetchOutcome> outcomes;
+  std::map<BrokerId, Request> requests;
+  TimePoint sent;
+};
+
 AdminError read_error(const TopicPartition& tp, AdminError error) {
   error.message = error.kafka_error == kafka::ErrorCode::kTopicAuthorizationFailed
                       ? fmt::format("the user lacks the Read permission on topic '{}'", tp.topic)
@@ -118,14 +105,9 @@ LeaderEpoch PartitionFetcher::fetched_epoch(const TopicPartition& tp) const {
   return found == fetched_epochs_.end() ? -1 : found->second;
 }
 
-bool PartitionFetcher::fetches_by_id(const std::string& topic, BrokerId leader) {
-  const auto versions = client_.calls().client().connections().versions(leader, kafka::FetchRequest::kApiKey);
-  return !topics_[topic].id.is_zero() && (!versions || versions->max >= kFetchWithTopicIds);
-}
-
 // Returns false if the check has used up the response.
 AdminResult<bool> PartitionFetcher::passes_recreation_check(const TopicPartition& tp, bool is_check, TimePoint sent,
-                                                            kafka::ErrorCode error, Bytes records) {
+                                                            TimePoint received, kafka::ErrorCode error, Bytes records) {
   using Log = client::RecreationCheck::Log;
   const auto found = recreation_checks_.find(tp);
   if (found == recreation_checks_.end()) return true;
@@ -133,11 +115,12 @@ AdminResult<bool> PartitionFetcher::passes_recreation_check(const TopicPartition
   const Log log = check.judge(is_check, error, records);
   if (log == Log::kRecreated) return std::unexpected(recreated_error(tp.topic));
   if (log == Log::kSame && error == kafka::ErrorCode::kNone && (!is_check || !records.empty()))
-    check.add(records, (is_check ? client_.now().mono : sent) + kUncheckedPauseMax);
+    check.add(records, (is_check ? received : sent) + kUncheckedPauseMax);
   return log == Log::kSame;
 }
 
-std::expected<const client::PartitionInfo*, kafka::ErrorCode> PartitionFetcher::locate(const TopicPartition& tp) {
+std::expected<std::pair<BrokerId, LeaderEpoch>, kafka::ErrorCode> PartitionFetcher::locate(const TopicPartition& tp) {
+  if (replica_) return std::pair(replica_->id, -1);
   const client::TopicInfo& topic = topics_[tp.topic];
   if (topic.error != kafka::ErrorCode::kNone) return std::unexpected(topic.error);
   const auto found = topic.partitions.find(tp.partition);
@@ -146,107 +129,175 @@ std::expected<const client::PartitionInfo*, kafka::ErrorCode> PartitionFetcher::
   if (partition.leader < 0) return std::unexpected(kafka::ErrorCode::kLeaderNotAvailable);
   const bool outdated = partition.leader_epoch >= 0 && partition.leader_epoch < fetched_epoch(tp);
   if (outdated) return std::unexpected(kafka::ErrorCode::kFencedLeaderEpoch);
-  return &partition;
+  return std::pair(partition.leader, partition.leader_epoch);
 }
 
-Task<AdminResult<std::vector<FetchOutcome>>> PartitionFetcher::fetch(std::vector<FetchTarget> targets,
-                                                                     size_t total_bytes) {
-  if (!stale_.empty()) {
-    KZ_CO_RETURN_IF_ERROR(co_await refresh());
-  }
-  std::vector<FetchOutcome> outcomes(targets.size());
-  std::map<BrokerId, LeaderFetch> fetches;
-  for (size_t i = 0; i < targets.size(); ++i) {
-    const FetchTarget& target = targets[i];
-    outcomes[i].chunk = {target.tp, {}, target.offset, target.offset, read_committed_, {}};
-    const auto partition = locate(target.tp);
-    if (!partition) {
-      outcomes[i].error = partition.error();
+// Client::send_each() would keep retrying a broker that is down, although its partitions have new leaders.
+std::shared_ptr<PartitionFetcher::Round> PartitionFetcher::send(std::vector<FetchTarget> targets, size_t total_bytes) {
+  client::KafkaClient& kafka_client = client_.calls().client();
+  const auto round = std::make_shared<Round>();
+  round->targets = std::move(targets);
+  round->sent = client_.now().mono;
+  std::map<BrokerId, client::BrokerFetch> fetches;
+  for (const FetchTarget& target : round->targets) {
+    FetchOutcome& outcome = round->outcomes.emplace_back();
+    outcome.chunk = {target.tp, {}, target.offset, target.offset, read_committed_, {}};
+    const auto located = locate(target.tp);
+    if (!located) {
+      outcome.error = located.error();
       continue;
     }
-    const LeaderEpoch epoch = (*partition)->leader_epoch, earlier = fetched_epoch(target.tp);
+    const auto [broker, epoch] = *located;
+    const kafka::Uuid id = topics_[target.tp.topic].id;
+    const LeaderEpoch earlier = fetched_epoch(target.tp);
+    const bool by_id = !id.is_zero() && client::BrokerFetch::takes_topic_ids(kafka_client, broker);
     // The check of a new leader's epoch needs the real offset.
-    const bool checks = !fetches_by_id(target.tp.topic, (*partition)->leader) &&
-                        recreation_checks_[target.tp].is_due(target.offset, client_.now().mono) && earlier >= epoch;
-    add_fetch_target(fetches[(*partition)->leader], target, topics_[target.tp.topic].id,
-                     {i, epoch, earlier < epoch ? earlier : -1, checks});
+    const bool checks = !by_id && recreation_checks_[target.tp].is_due(target.offset, round->sent) && earlier >= epoch;
+    const RequestedPartition requested{round->outcomes.size() - 1, epoch, earlier < epoch ? earlier : -1, checks};
+    round->requests[broker].partitions.emplace(target.tp, requested);
+    fetches[broker].add(target.tp, id,
+                        {.current_leader_epoch = epoch,
+                         .fetch_offset = target.offset - (checks ? 1 : 0),
+                         .last_fetched_epoch = requested.earlier_epoch,
+                         .partition_max_bytes = target.max_bytes});
   }
 
-  // Client::send_each() would keep retrying a broker that is down, although its partitions have new leaders.
-  client::KafkaClient& kafka_client = client_.calls().client();
-  client::SendOptions options{.min_version = kFetchVersionMin,
-                              .timeout_ms = static_cast<int32_t>(std::min<int64_t>(
-                                  kafka_client.config().request_timeout_ms, client_.api_timeout() / ms(1)))};
-  const TimePoint sent = client_.now().mono;
-  for (auto& entry : fetches) {
-    kafka::FetchRequest& request = entry.second.request;
-    request.replica_id = -1;
-    request.max_wait_ms = kRemoteReadWaitMs;
+  const int64_t timeout_ms = std::min<int64_t>(kafka_client.config().request_timeout_ms, client_.api_timeout() / ms(1));
+  for (auto& [broker, fetch] : fetches) {
+    kafka::FetchRequest& request = fetch.request;
+    request.replica_id = replica_ ? kDebuggingConsumer : -1;
+    request.min_bytes = replica_ ? 1 : 0;
+    request.max_wait_ms = replica_ ? replica_->max_wait_ms : kRemoteReadWaitMs;
     request.max_bytes = static_cast<int32_t>(std::clamp<size_t>(total_bytes / fetches.size(), 1, INT32_MAX));
     request.isolation_level = read_committed_ ? 1 : 0;
-    options.max_version = entry.second.names.contains(kafka::Uuid()) ? kFetchWithEpochs : kFetchWithTopicIds;
-    kafka_client.send_versioned<kafka::FetchRequest, kafka::FetchResponse>(
-        entry.first, [stored = std::move(request)](int16_t version) { return fetch_request_in(version, stored); },
-        options,
-        [done = entry.second.response.callback()](Result<kafka::FetchResponse> r, int16_t) { done(std::move(r)); });
-  }
-
-  int32_t throttle_ms = 0;
-  for (auto& entry : fetches) {
-    const std::map<TopicPartition, RequestedPartition>& requested = entry.second.targets;
-    const auto wait = kafka_client.begin_wait("records from " + requested.begin()->first.text());
-    const auto gave_up = std::make_shared<std::optional<client::Stall>>();
-    wait->node = entry.first;
-    wait->give_up = [gave_up, &kafka_client, leader = entry.first](const client::Stall& stall) {
-      *gave_up = stall;
-      kafka_client.connections().disconnect(leader);
+    auto store = [round, &pending = round->requests[broker],
+                  &executor = kafka_client.executor()](Result<kafka::FetchResponse> response) {
+      pending.response = std::move(response);
+      pending.took = executor.now().mono - round->sent;
+      if (pending.on_response) pending.on_response(true);
     };
-    Future<Result<kafka::FetchResponse>>& pending = entry.second.response;
-    const Result<kafka::FetchResponse> response = co_await pending;
-    if (*gave_up) {
-      co_return std::unexpected(AdminError::of(kafka::ErrorCode::kRequestTimedOut)
-                                    .explained(kafka_client.config(), **gave_up, (*gave_up)->failure_text()));
+    std::move(fetch).send(kafka_client, broker, static_cast<int32_t>(timeout_ms), std::move(store));
+  }
+  return round;
+}
+
+AdminResult<void> PartitionFetcher::read_response(Round& round, BrokerId broker) {
+  const Round::Request& request = round.requests.at(broker);
+  const kafka::FetchResponse& response = request.response->value();
+  size_t first = round.targets.size();
+  for (const RequestedPartition& requested : request.partitions | std::views::values) {
+    first = std::min(first, requested.index);
+    // A throttled response has no partitions (KIP-219).
+    if (response.throttle_time_ms > 0) round.outcomes[requested.index].error = kafka::ErrorCode::kNone;
+  }
+  // A slow empty response may be a read from tiered storage that timed out.
+  const bool prompt = response.throttle_time_ms == 0 && request.took < ms(kRemoteReadWaitMs / 2);
+  for (const auto& topic : response.responses) {
+    for (const auto& data : topic.partitions) {
+      const auto found = request.partitions.find({topic.topic, data.partition_index});
+      if (found == request.partitions.end()) continue;
+      const auto& [tp, requested] = *found;
+      FetchOutcome& outcome = round.outcomes[requested.index];
+      bool confirmed = false;
+      if (requested.earlier_epoch >= 0) {
+        KZ_TRY(confirmed, only_confirms_epoch(data, round.targets[requested.index]));
+      }
+      outcome.error = kafka::ErrorCode::kNone;
+      KZ_TRY(const bool usable,
+             passes_recreation_check(tp, requested.checks_recreation, round.sent, round.sent + request.took,
+                                     data.error_code, data.records.slice().bytes()));
+      if (!confirmed && usable) read_fetched_partition(data, prompt && requested.index == first, outcome);
+      // A throttled read may return nothing without a check, not even the end of the log.
+      if (confirmed || outcome.end >= 0) fetched_epochs_[tp] = requested.epoch;
     }
-    if (!response) {
-      if (response.error().code != Errc::kUnsupportedVersion) continue;
-      co_return std::unexpected(AdminError::unsupported_api(kafka::FetchRequest::kName, ""));
-    }
-    size_t first = targets.size();
-    for (const auto& target : requested) {
-      first = std::min(first, target.second.index);
-      // A throttled response has no partitions (KIP-219).
-      if (response->throttle_time_ms > 0) outcomes[target.second.index].error = kafka::ErrorCode::kNone;
-    }
-    throttle_ms = std::max(throttle_ms, response->throttle_time_ms);
-    // A slow empty response may be a read from tiered storage that timed out.
-    const bool prompt = response->throttle_time_ms == 0 && client_.now().mono - sent < ms(kRemoteReadWaitMs / 2);
-    for (const auto& topic : response->responses) {
-      const std::string& name = topic.topic.empty() ? entry.second.names[topic.topic_id] : topic.topic;
-      for (const auto& data : topic.partitions) {
-        const auto at = requested.find({name, data.partition_index});
-        if (at == requested.end()) continue;
-        const size_t i = at->second.index;
-        bool confirmed = false;
-        if (at->second.earlier_epoch >= 0) {
-          KZ_CO_TRY(confirmed, only_confirms_epoch(data, targets[i]));
-        }
-        outcomes[i].error = kafka::ErrorCode::kNone;
-        KZ_CO_TRY(const bool usable, passes_recreation_check(at->first, at->second.checks_recreation, sent,
-                                                             data.error_code, data.records.slice().bytes()));
-        if (!confirmed && usable) read_fetched_partition(data, prompt && i == first, outcomes[i]);
-        // A throttled read may return nothing without a check, not even the end of the log.
-        if (confirmed || outcomes[i].end >= 0) fetched_epochs_[at->first] = at->second.epoch;
+  }
+  return {};
+}
+
+Task<AdminResult<std::vector<FetchOutcome>>> PartitionFetcher::receive(std::shared_ptr<Round> round) {
+  client::KafkaClient& kafka_client = client_.calls().client();
+  int32_t throttle_ms = 0;
+  for (auto& entry : round->requests) {
+    Round::Request& request = entry.second;
+    if (!request.response) {
+      const auto wait = kafka_client.begin_wait("records from " + request.partitions.begin()->first.text());
+      const auto gave_up = std::make_shared<std::optional<client::Stall>>();
+      wait->node = entry.first;
+      wait->give_up = [gave_up, &kafka_client, broker = entry.first](const client::Stall& stall) {
+        *gave_up = stall;
+        kafka_client.connections().disconnect(broker);
+      };
+      Future<bool> responded;
+      request.on_response = responded.callback();
+      co_await responded;
+      if (*gave_up) {
+        co_return std::unexpected(AdminError::of(kafka::ErrorCode::kRequestTimedOut)
+                                      .explained(kafka_client.config(), **gave_up, (*gave_up)->failure_text()));
       }
     }
+    if (!*request.response) {
+      if (request.response->error().code != Errc::kUnsupportedVersion) continue;
+      co_return std::unexpected(AdminError::unsupported_api(kafka::FetchRequest::kName, ""));
+    }
+    throttle_ms = std::max(throttle_ms, request.response->value().throttle_time_ms);
+    KZ_CO_RETURN_IF_ERROR(read_response(*round, entry.first));
   }
-  for (const FetchOutcome& outcome : outcomes) {
+
+  size_t fetched_bytes = 0;
+  for (const FetchOutcome& outcome : round->outcomes) fetched_bytes += outcome.chunk.records.size();
+  for (FetchOutcome& outcome : round->outcomes) {
     if (kafka::error_retriable(outcome.error)) invalidate(outcome.chunk.tp.topic);
+    // A partition whose records have to wait would keep the whole response in memory.
+    if (outcome.chunk.records.size() < fetched_bytes / 4) outcome.chunk.records = outcome.chunk.records.detach();
   }
   if (throttle_ms > 0) {
     Retries throttled(client_, client_.api_timeout(), true);
     throttled.allow("records", kafka::ErrorCode::kThrottlingQuotaExceeded);
     co_await client_.sleep(std::min(ms(throttle_ms), client_.api_timeout()));
   }
+  co_return std::move(round->outcomes);
+}
+
+void PartitionFetcher::read_ahead(std::vector<FetchTarget> targets, size_t total_bytes) {
+  size_t held_bytes = 0;
+  for (const FetchOutcome& outcome : outcomes_ahead_ | std::views::values) held_bytes += outcome.chunk.records.size();
+  if (round_ahead_ || !stale_.empty() || held_bytes > total_bytes / 2 || targets.empty()) return;
+  round_ahead_ = send(std::move(targets), total_bytes - held_bytes);
+}
+
+Task<AdminResult<std::vector<FetchOutcome>>> PartitionFetcher::fetch(std::vector<FetchTarget> targets,
+                                                                     size_t total_bytes) {
+  // Whatever has failed ahead is fetched again when it is needed.
+  if (round_ahead_) {
+    KZ_CO_TRY(std::vector<FetchOutcome> ahead, co_await receive(std::move(round_ahead_)));
+    for (FetchOutcome& outcome : ahead) {
+      const TopicPartition tp = outcome.chunk.tp;
+      if (outcome.chunk.next > outcome.chunk.from) outcomes_ahead_[tp] = std::move(outcome);
+    }
+  }
+  std::vector<FetchOutcome> outcomes;
+  std::vector<size_t> missing;
+  for (const FetchTarget& target : targets) {
+    const auto ahead = outcomes_ahead_.extract(target.tp);
+    if (ahead && ahead.mapped().chunk.from == target.offset) {
+      outcomes.push_back(std::move(ahead.mapped()));
+      continue;
+    }
+    missing.push_back(outcomes.size());
+    outcomes.push_back({kafka::ErrorCode::kNone, {target.tp, {}, target.offset, target.offset, read_committed_, {}}});
+  }
+  if (missing.empty() || missing.front() > 0) co_return std::move(outcomes);
+
+  if (!stale_.empty()) {
+    KZ_CO_RETURN_IF_ERROR(co_await refresh());
+  }
+  std::vector<FetchTarget> sent;
+  for (const size_t i : missing) sent.push_back(std::move(targets[i]));
+  const TimePoint began = client_.now().mono;
+  std::shared_ptr<Round> round = send(std::move(sent), total_bytes);
+  KZ_CO_TRY(std::vector<FetchOutcome> received, co_await receive(std::move(round)));
+  round_trip_time_ = client_.now().mono - began;
+  for (size_t i = 0; i < missing.size(); ++i) outcomes[missing[i]] = std::move(received[i]);
   co_return std::move(outcomes);
 }
 

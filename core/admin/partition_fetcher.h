@@ -11,6 +11,8 @@
 #include <cstdint>
 #include <expected>
 #include <map>
+#include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -58,13 +60,29 @@ class PartitionFetcher {
   void invalidate(const std::string& topic) { stale_.insert(topic); }
   const Topics& metadata() const { return topics_; }
 
+  // Sends a round without waiting for it. If the first target of a later fetch() is one of these, that call sends
+  // nothing, and the outcomes of the targets that were not read ahead are empty. Does nothing while more than half of
+  // `total_bytes` have been read ahead. The fetcher may then still be destroyed on any thread.
+  void read_ahead(std::vector<FetchTarget> targets, size_t total_bytes);
+  // Reads from this replica instead of the leaders, and waits there for new records. Needs only the topics' IDs.
+  void use_replica(BrokerId replica, int32_t max_wait_ms) { replica_ = {replica, max_wait_ms}; }
+  // Of the last round that fetch() has sent itself.
+  Duration round_trip_time() const { return round_trip_time_; }
+
  private:
+  struct Round;
+  struct Replica {
+    BrokerId id = -1;
+    int32_t max_wait_ms = 0;
+  };
+  std::shared_ptr<Round> send(std::vector<FetchTarget> targets, size_t total_bytes);
+  Task<AdminResult<std::vector<FetchOutcome>>> receive(std::shared_ptr<Round> round);
+  AdminResult<void> read_response(Round& round, BrokerId broker);
   Task<AdminResult<void>> refresh();
-  // Returns the metadata of a partition that can be fetched.
-  std::expected<const client::PartitionInfo*, kafka::ErrorCode> locate(const TopicPartition& tp);
+  // Returns the broker to fetch from, and the leader's epoch.
+  std::expected<std::pair<BrokerId, LeaderEpoch>, kafka::ErrorCode> locate(const TopicPartition& tp);
   LeaderEpoch fetched_epoch(const TopicPartition& tp) const;
-  bool fetches_by_id(const std::string& topic, BrokerId leader);
-  AdminResult<bool> passes_recreation_check(const TopicPartition& tp, bool is_check, TimePoint sent,
+  AdminResult<bool> passes_recreation_check(const TopicPartition& tp, bool is_check, TimePoint sent, TimePoint received,
                                             kafka::ErrorCode error, Bytes records);
 
   Client& client_;
@@ -73,6 +91,10 @@ class PartitionFetcher {
   std::map<TopicPartition, LeaderEpoch> fetched_epochs_;  // the leader epoch of each partition's last response
   std::map<TopicPartition, client::RecreationCheck> recreation_checks_;  // only where Fetch has no topic ids
   bool read_committed_;
+  std::optional<Replica> replica_;
+  std::shared_ptr<Round> round_ahead_;
+  std::map<TopicPartition, FetchOutcome> outcomes_ahead_;  // each has records
+  Duration round_trip_time_{};
 };
 
 }  // namespace kz::admin

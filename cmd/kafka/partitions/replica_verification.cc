@@ -106,13 +106,13 @@ class ReplicaVerificationTool {
 
   // Apache's format prints each problem immediately. With --output, problems are kept for the next report.
   void run_round() {
-    const std::set<BrokerId> already_unreachable = state_.unreachable;
+    const auto already_unreachable = state_.unreachable;
     state_ = tool_.session.run(admin::verify_next_batches,
                                {std::move(state_), options_.number32("fetch-size"), options_.number32("max-wait-ms")});
-    for (const BrokerId broker : state_.unreachable) {
+    for (const auto& [broker, cause] : state_.unreachable) {
       if (already_unreachable.contains(broker)) continue;
-      hint("broker " + std::to_string(broker) +
-           " does not respond; verification of its partitions resumes when it is back");
+      hint("broker " + std::to_string(broker) + " does not respond: " + cause +
+           "; verification of its partitions resumes when it is back");
     }
     if (!classic()) return;
     for (auto& [tp, partition] : state_.partitions) {

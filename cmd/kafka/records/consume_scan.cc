@@ -13,6 +13,7 @@
 #include <span>
 #include <utility>
 
+#include "cmd/kafka/records/scan_workers.h"
 #include "cmd/process/background_task.h"
 #include "cmd/process/wall_clock.h"
 #include "cmd/terminal/progress_line.h"
@@ -33,7 +34,7 @@ constexpr std::chrono::seconds kBacklogPollInterval(1);
 // Most transactions end within a moment. An idle scan polls about five times per second.
 constexpr int64_t kHeldPollsBeforeHint = 10;
 
-// An open scan does nothing between calls, so the tool's thread may inspect and destroy it.
+// Between its calls, the tool's thread may inspect and destroy a scan.
 struct TopicRead {
   admin::ScanOptions options;
   std::unique_ptr<admin::RecordScan> scan{};
@@ -110,7 +111,9 @@ class TopicsReader {
   TopicsReader(Tool& tool, const ConsumeSettings& plan, ContentDecoder& decoder, RecordPrinter& printer,
                LeftOut& left_out)
       : tool_(tool), plan_(plan), decoder_(decoder), printer_(printer), left_out_(left_out) {
-    for (const std::string& topic : plan.topics) reads_.emplace_back(plan.scan).options.selection.topic = topic;
+    admin::ScanOptions options = plan.scan;
+    workers_.serve(options.selection);
+    for (const std::string& topic : plan.topics) reads_.emplace_back(options).options.selection.topic = topic;
   }
 
   Done run() {
@@ -187,7 +190,7 @@ class TopicsReader {
     return chosen;
   }
 
-  // Prints the results of `current`. Meanwhile the reactor fetches, decompresses and filters the next ones of `chosen`.
+  // Prints the results of `current`. Meanwhile other threads fetch, decompress and filter the next ones of `chosen`.
   Done print_and_read(std::span<TopicRead> current, std::vector<TopicRead*> chosen) {
     std::vector<std::pair<const std::string*, admin::ScannedRecords>> results;
     admin::AdminResult<void> status;
@@ -352,6 +355,7 @@ class TopicsReader {
   ContentDecoder& decoder_;
   RecordPrinter& printer_;
   LeftOut& left_out_;
+  ScanWorkers workers_{tool_.session.runtime().executor()};
   std::vector<TopicRead> reads_;
   const bool on_screen_ = records_may_reach_screen();
   ProgressLine progress_{"records"};

@@ -14,6 +14,8 @@ namespace {
 constexpr Duration kSliceTime = ms(10);
 constexpr int64_t kSliceBytes = int64_t{4} << 20;
 constexpr int64_t kClockCheckBytes = int64_t{16} << 10;
+// For less, and for a plain search in uncompressed records, the change of threads costs more than the work.
+constexpr size_t kWorkerBytesMin = size_t{32} << 10;
 
 int64_t consumed_bytes(const client::ConsumedRecord& record) {
   constexpr size_t kFraming = 7;  // the smallest record of magic 2
@@ -27,11 +29,19 @@ size_t copied_bytes(const client::ConsumedRecord& record) {
   return static_cast<size_t>(consumed_bytes(record)) + headers * sizeof(RecordHeader);
 }
 
+bool needs_worker(const RecordSelection& selection, const client::FetchedChunk& chunk) {
+  if (!selection.run_slice || selection.workers == 0) return static_cast<bool>(selection.run_slice);
+  const auto batch = kafka::BatchIterator(chunk.records.bytes()).next();
+  const bool compressed =
+      batch && kafka::magic_at(*batch) >= 2 && kafka::BatchView(*batch).codec() != kafka::Codec::kNone;
+  return chunk.records.size() >= kWorkerBytesMin && (compressed || selection.filter.cost_per_byte() > 1);
+}
+
 }  // namespace
 
 ChunkScan::ChunkScan(std::shared_ptr<const RecordSelection> selection, PartitionScan& scanned,
                      client::FetchedChunk chunk, std::unique_ptr<client::RecordReader> reused)
-    : copy(selection->run_slice ? std::optional(scanned) : std::nullopt),
+    : copy(needs_worker(*selection, chunk) ? std::optional(scanned) : std::nullopt),
       partition(copy ? *copy : scanned),
       reader(reused ? std::move(reused) : std::make_unique<client::RecordReader>(true, kUncompressedBatchBytesMax)),
       selection_(std::move(selection)),

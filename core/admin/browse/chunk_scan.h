@@ -1,5 +1,5 @@
 // ChunkScan decompresses and filters what one fetch returned for one partition, and adds the matches to a
-// PartitionScan. It does no I/O. With RecordSelection::run_slice it works on a copy of the PartitionScan, so that its
+// PartitionScan. It does no I/O. For RecordSelection::run_slice it works on a copy of the PartitionScan, so that its
 // slices can run on any thread, one at a time, and outlive the scan.
 #pragma once
 #include <memory>
@@ -23,7 +23,7 @@ class ChunkScan {
   // Call it until `result` is set. Uses only Executor::clock().
   void run_slice(const Executor& clock);
 
-  std::optional<PartitionScan> copy;
+  std::optional<PartitionScan> copy;  // set if the slices belong on another thread
   PartitionScan& partition;
   std::unique_ptr<client::RecordReader> reader;
   std::optional<AdminResult<void>> result;

@@ -31,6 +31,8 @@ constexpr Duration kLeftOutInterval = ms(1000);
 // Larger fetches save round trips, but take more memory and do not stay in the processor's cache.
 constexpr Duration kQuickFetchTime = ms(3);
 constexpr int32_t kQuickFetchBytesMax = 1 << 20;
+// Most scans end after a page. One that has read this much will probably need its next fetch.
+constexpr int64_t kReadAheadAfterBytes = 1 << 20;
 // Offset lookups that take this long have probably waited for a failover, which makes the scan's metadata stale.
 constexpr Duration kSlowLookupTime = ms(500);
 // A broker that is starting does not know any topic yet. After this time the topic counts as deleted.
@@ -88,7 +90,11 @@ class RecordScan::Impl {
   Task<void> resume_left_out();
   std::vector<PartitionScan*> plan_round(bool poll);
   Task<AdminResult<void>> fetch_round();
-  Task<AdminResult<void>> decode_kept(std::vector<PartitionScan*> wanted);
+  FetchTarget limited(FetchTarget target) const;
+  using Chunks = std::deque<std::pair<PartitionScan*, client::FetchedChunk>>;
+  void read_ahead(const Chunks& fetched);
+  Task<AdminResult<void>> fill_all(Chunks chunks, const PartitionScan* blocking);
+  Task<AdminResult<void>> fill_each(Chunks& chunks, const PartitionScan* blocking, Memory& used);
   Task<AdminResult<void>> fill(PartitionScan& partition, client::FetchedChunk chunk, bool blocks_merge, Memory& used);
   Task<AdminResult<void>> decode(PartitionScan& partition, client::FetchedChunk chunk);
   Task<AdminResult<bool>> skip_expired(std::vector<PartitionScan*> partitions);
@@ -98,7 +104,7 @@ class RecordScan::Impl {
   ScanOptions options_;
   PartitionFetcher fetcher_;
   const std::shared_ptr<const RecordSelection> selection_ = std::make_shared<RecordSelection>(options_.selection);
-  std::unique_ptr<client::RecordReader> reader_;  // of the previous chunk
+  std::vector<std::unique_ptr<client::RecordReader>> readers_;  // of previous chunks
   std::deque<PartitionScan> partitions_;
   std::map<int32_t, AdminError> left_out_;
   OffsetsByPartition left_out_start_, left_out_cursor_;
@@ -107,7 +113,6 @@ class RecordScan::Impl {
   bool opened_ = false;
   ScanProgress progress_;
   bool started_inside_log_ = false;
-  bool fetches_are_quick_ = false;
   bool idle_ = false;  // the last poll found no new offsets
   TimePoint partitions_checked_;
   TimePoint left_out_checked_;
@@ -329,19 +334,18 @@ Task<AdminResult<void>> RecordScan::Impl::fetch_round() {
   const PartitionScan* const blocking = wanted.front();
   const bool has_bytes = blocking->undecoded().has_value();
   std::erase_if(wanted, [&](const PartitionScan* p) { return p->undecoded().has_value() != has_bytes; });
-  if (has_bytes) co_return co_await decode_kept(std::move(wanted));
-  std::vector<FetchTarget> targets;
-  for (PartitionScan* partition : wanted) {
-    FetchTarget& target = targets.emplace_back(partition->next_fetch());
-    if (fetches_are_quick_) target.max_bytes = std::min(target.max_bytes, kQuickFetchBytesMax);
+  Chunks chunks;
+  if (has_bytes) {
+    for (PartitionScan* partition : wanted) {
+      partition->next_fetch();
+      chunks.emplace_back(partition, *partition->undecoded());
+    }
+    co_return co_await fill_all(std::move(chunks), blocking);
   }
-  const TimePoint sent = client_.now().mono;
+  std::vector<FetchTarget> targets;
+  for (PartitionScan* partition : wanted) targets.push_back(limited(partition->next_fetch()));
   KZ_CO_TRY(std::vector<FetchOutcome> outcomes, co_await fetcher_.fetch(std::move(targets), options_.buffer_bytes));
-  fetches_are_quick_ = client_.now().mono - sent < kQuickFetchTime;
 
-  Memory used = memory();
-  size_t fetched_bytes = 0;
-  for (const FetchOutcome& outcome : outcomes) fetched_bytes += outcome.chunk.records.size();
   std::optional<std::pair<TopicPartition, kafka::ErrorCode>> failure;
   std::vector<PartitionScan*> out_of_range;
   if (poll) {
@@ -371,10 +375,10 @@ Task<AdminResult<void>> RecordScan::Impl::fetch_round() {
       // The high watermark of a new leader may still be behind.
       failure.emplace(partition.partition(), kafka::ErrorCode::kOffsetNotAvailable);
     }
-    // A partition that waits for the merge would keep the whole response in memory.
-    if (outcome.chunk.records.size() < fetched_bytes / 4) outcome.chunk.records = outcome.chunk.records.detach();
-    KZ_CO_RETURN_IF_ERROR(co_await fill(partition, std::move(outcome.chunk), &partition == blocking, used));
+    chunks.emplace_back(&partition, std::move(outcome.chunk));
   }
+  if (forward() && progress_.bytes_scanned >= kReadAheadAfterBytes) read_ahead(chunks);
+  KZ_CO_RETURN_IF_ERROR(co_await fill_all(std::move(chunks), blocking));
   if (!out_of_range.empty()) {
     const TopicPartition tp = out_of_range.front()->partition();
     KZ_CO_TRY(const bool skipped, co_await skip_expired(std::move(out_of_range)));
@@ -388,11 +392,38 @@ Task<AdminResult<void>> RecordScan::Impl::fetch_round() {
   co_return AdminResult<void>();
 }
 
-Task<AdminResult<void>> RecordScan::Impl::decode_kept(std::vector<PartitionScan*> wanted) {
+FetchTarget RecordScan::Impl::limited(FetchTarget target) const {
+  if (fetcher_.round_trip_time() < kQuickFetchTime) target.max_bytes = std::min(target.max_bytes, kQuickFetchBytesMax);
+  return target;
+}
+
+void RecordScan::Impl::read_ahead(const Chunks& fetched) {
+  std::vector<FetchTarget> targets;
+  for (const auto& [partition, chunk] : fetched) {
+    FetchTarget target = limited(partition->next_fetch());
+    target.offset = chunk.next;
+    if (partition->wants(target.offset)) targets.push_back(std::move(target));
+  }
+  fetcher_.read_ahead(std::move(targets), options_.buffer_bytes);
+}
+
+Task<AdminResult<void>> RecordScan::Impl::fill_all(Chunks chunks, const PartitionScan* blocking) {
   Memory used = memory();
-  for (PartitionScan* partition : wanted) {
-    partition->next_fetch();
-    KZ_CO_RETURN_IF_ERROR(co_await fill(*partition, *partition->undecoded(), partition == wanted.front(), used));
+  const size_t workers = std::min(selection_->workers, chunks.size());
+  if (workers <= 1) co_return co_await fill_each(chunks, blocking, used);
+  std::vector<Task<AdminResult<void>>> tasks;
+  while (tasks.size() < workers) tasks.push_back(fill_each(chunks, blocking, used));
+  const std::vector<AdminResult<void>> results = co_await run_all(client_, std::move(tasks));
+  for (const AdminResult<void>& result : results) KZ_CO_RETURN_IF_ERROR(result);
+  co_return AdminResult<void>();
+}
+
+// Takes from `chunks` until none is left.
+Task<AdminResult<void>> RecordScan::Impl::fill_each(Chunks& chunks, const PartitionScan* blocking, Memory& used) {
+  while (!chunks.empty()) {
+    Chunks::value_type next = std::move(chunks.front());
+    chunks.pop_front();
+    KZ_CO_RETURN_IF_ERROR(co_await fill(*next.first, std::move(next.second), next.first == blocking, used));
   }
   co_return AdminResult<void>();
 }
@@ -428,10 +459,12 @@ Task<AdminResult<void>> RecordScan::Impl::decode(PartitionScan& partition, clien
     partition.finish_fetch(chunk);
     co_return AdminResult<void>();
   }
-  const auto scan = std::make_shared<ChunkScan>(selection_, partition, std::move(chunk), std::move(reader_));
+  if (readers_.empty()) readers_.emplace_back();
+  const auto scan = std::make_shared<ChunkScan>(selection_, partition, std::move(chunk), std::move(readers_.back()));
+  readers_.pop_back();
   const std::function<void()> slice = [scan, &clock = client_.calls().client().executor()] { scan->run_slice(clock); };
   while (!scan->result) {
-    if (selection_->run_slice) {
+    if (scan->copy) {
       co_await selection_->run_slice(slice);
     } else {
       if (const TimePoint now = client_.calls().client().executor().clock(); now >= yield_at_) {
@@ -442,7 +475,7 @@ Task<AdminResult<void>> RecordScan::Impl::decode(PartitionScan& partition, clien
     }
   }
   if (scan->copy) partition = std::move(*scan->copy);
-  reader_ = std::move(scan->reader);
+  readers_.push_back(std::move(scan->reader));
   progress_.records_scanned += scan->records_scanned;
   progress_.bytes_scanned += scan->bytes_scanned;
   for (const std::string& note : scan->oversized) {

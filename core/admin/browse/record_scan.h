@@ -2,7 +2,8 @@
 // group and never creates a topic.
 //
 // The caller pulls records with next(). The scan sends requests only during that call, so a slow caller causes no
-// buffering. Records of one partition come in offset order, and partitions are merged by timestamp. A scan ends at the
+// buffering. A long forward scan keeps one round of fetches in flight while it decodes the previous one.
+// Records of one partition come in offset order, and partitions are merged by timestamp. A scan ends at the
 // offsets that it looked up when it was opened, never after a timeout. It does not use long polls, so any number of
 // scans and other operations can share one Client.
 //
@@ -52,7 +53,7 @@ struct ScanOptions {
   // applies only when the scan is opened, and such a partition is read as soon as it returns. It is still an error if
   // no partition can be read for another reason than being offline.
   bool skip_unavailable = false;
-  // The scan holds about four times this much at most, plus one record batch.
+  // The scan holds about five times this much at most, plus one record batch.
   size_t buffer_bytes = size_t{4} << 20;
 };
 
@@ -82,7 +83,7 @@ class RecordScan {
   static Task<AdminResult<std::unique_ptr<RecordScan>>> open(Client& client, ScanOptions options);
   ~RecordScan();
 
-  // Returns the next records. It sends at most one round of fetch requests and yields to the executor while it decodes.
+  // Returns the next records. It awaits at most two rounds of fetches and yields to the executor while it decodes.
   // The result may be empty although the scan is not done: report the progress and call again. While following an idle
   // topic, it returns an empty result about five times per second.
   // Leader changes and lost connections are retried for the client's API timeout. Only one call may run at a time.

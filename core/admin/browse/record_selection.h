@@ -32,6 +32,9 @@ struct RecordSelection {
   std::function<std::optional<bool>(Record)> predicate{};
   // Without it, the slices run on the Client's executor.
   SliceRunner run_slice{};
+  // If set, run_slice gets only the work that is worth a thread, and up to this many partitions at once. Excludes a
+  // predicate.
+  size_t workers = 0;
 };
 
 }  // namespace kz::admin

@@ -4,16 +4,15 @@
 #include <utility>
 
 #include "core/admin/cluster.h"
+#include "core/admin/partition_fetcher.h"
 #include "core/admin/records.h"
+#include "core/admin/run_all.h"
 #include "core/base/saturating_add.h"
-#include "core/kafka/message/fetch.h"
 #include "core/kafka/record/batch.h"
 
 namespace kz::admin {
 namespace {
 
-// Request.DebuggingConsumerId: the replica id that may fetch from followers.
-constexpr int32_t kDebuggingConsumer = -2;
 constexpr Duration kUnreachableBrokerBackoff = ms(200);
 
 struct ComparedBatch {
@@ -28,42 +27,35 @@ ComparedBatch summarize_batch(BrokerId broker, Bytes bytes) {
   return {broker, batch.base_offset(), batch.offset_at(1), kafka::detail::load_be<uint32_t>(bytes.data() + 12)};
 }
 
-AnyRequest verification_fetch(const VerifyRoundOptions& options, const std::vector<TopicPartition>& partitions) {
-  kafka::FetchRequest request;
-  request.max_wait_ms = options.max_wait_ms;
-  request.min_bytes = 1;
-  for (const TopicPartition& tp : partitions) {
-    auto& topic = topic_entry(request.topics, tp.topic);
-    topic.topic_id = options.state.topic_ids.at(tp.topic);
-    auto& p = topic.partitions.emplace_back();
-    p.partition = tp.partition;
-    p.fetch_offset = options.state.partitions.at(tp).next;
-    p.partition_max_bytes = options.fetch_bytes;
+using FetchedReplicas = std::map<TopicPartition, std::map<BrokerId, FetchedReplica>>;
+
+// Returns why the broker has not responded, or "".
+Task<std::string> fetch_replicas(Client& client, const VerifyRoundOptions& options, BrokerId broker,
+                                 FetchedReplicas& fetched) {
+  Topics topics;
+  std::vector<FetchTarget> targets;
+  for (const TopicPartition& tp : options.state.replicas.at(broker)) {
+    topics[tp.topic].id = options.state.topic_ids.at(tp.topic);
+    targets.push_back({tp, options.state.partitions.at(tp).next, options.fetch_bytes});
+    fetched[tp][broker];  // a replica without a response is treated as empty
   }
-  return AnyRequest::of<kafka::FetchRequest, kafka::FetchResponse>([fetch = std::move(request)](int16_t version) {
-    kafka::FetchRequest out = fetch;
-    out.set_replica_id(kDebuggingConsumer, version);
-    return out;
-  });
+  PartitionFetcher fetcher(client, std::move(topics), false);
+  fetcher.use_replica(broker, options.max_wait_ms);
+  const client::Wait wait{"records", client.now().mono, broker};
+  // A single lost connection is no outage.
+  for (int attempt = 0; attempt < 2 && client.brokers().contains(broker); ++attempt) {
+    const auto outcomes = co_await fetcher.fetch(targets, SIZE_MAX);
+    if (!outcomes) co_return outcomes.error().message;
+    if (outcomes->front().error == kafka::ErrorCode::kNetworkException) continue;
+    for (const FetchOutcome& outcome : *outcomes)
+      fetched[outcome.chunk.tp][broker] = {outcome.end, outcome.chunk.records};
+    co_return "";
+  }
+  const std::string cause = client.calls().client().explain(wait).cause;
+  co_return cause.empty() ? "the connection was lost" : cause;
 }
 
-void compare_fetch_responses(const BrokerResponses<kafka::FetchResponse>& responses, ReplicaVerification& state) {
-  std::map<TopicPartition, std::map<BrokerId, FetchedReplica>> fetched;
-  for (const auto& [broker, partitions] : state.replicas) {  // a replica without a response is treated as empty
-    for (const TopicPartition& tp : partitions) fetched[tp][broker];
-  }
-  std::map<kafka::Uuid, std::string> names;
-  for (const auto& [name, id] : state.topic_ids) names[id] = name;
-  for (const auto& [broker, response] : responses) {
-    if (!response) continue;
-    for (const auto& t : response->body.responses) {
-      const std::string& name = t.topic.empty() ? names[t.topic_id] : t.topic;
-      for (const auto& p : t.partitions) {
-        if (p.error_code != kafka::ErrorCode::kNone) continue;
-        fetched[{name, p.partition_index}][broker] = {p.high_watermark, p.records.slice()};
-      }
-    }
-  }
+void compare_fetched_replicas(const FetchedReplicas& fetched, ReplicaVerification& state) {
   for (const auto& [tp, replicas] : fetched) {
     VerifiedPartition& partition = state.partitions[tp];
     const ReplicaComparison result = compare_replicas(tp, partition.next, replicas);
@@ -139,19 +131,16 @@ Task<AdminResult<ReplicaVerification>> start_replica_verification(Client& client
 
 Task<ReplicaVerification> verify_next_batches(Client& client, VerifyRoundOptions options) {
   ReplicaVerification& state = options.state;
-  const auto cluster = co_await describe_cluster(client);
-  std::map<BrokerId, AnyRequest> requests;
-  for (const auto& [broker, partitions] : state.replicas) {
-    if (!cluster || std::ranges::count(cluster->nodes, broker, &client::ClusterNode::id) == 0) continue;
-    requests.emplace(broker, verification_fetch(options, partitions));
-  }
-  const auto responses = co_await client.send_each<kafka::FetchResponse>("fetch", 4, std::move(requests));
+  (void)co_await describe_cluster(client);  // updates the addresses; if it fails, so do the fetches
+  FetchedReplicas fetched;
+  std::vector<Task<std::string>> fetches;
+  for (const auto& entry : state.replicas) fetches.push_back(fetch_replicas(client, options, entry.first, fetched));
+  const std::vector<std::string> causes = co_await run_all(client, std::move(fetches));
   state.unreachable.clear();
-  for (const auto& entry : state.replicas) {
-    const auto response = responses.find(entry.first);
-    if (response == responses.end() || !response->second) state.unreachable.insert(entry.first);
+  for (size_t i = 0; const auto& entry : state.replicas) {
+    if (const std::string& cause = causes[i++]; !cause.empty()) state.unreachable.emplace(entry.first, cause);
   }
-  compare_fetch_responses(responses, state);
+  compare_fetched_replicas(fetched, state);
   // The partitions of an unreachable broker do not advance, so the other brokers would return the same data
   // immediately. Back off to avoid a busy loop.
   if (!state.unreachable.empty()) co_await client.sleep(kUnreachableBrokerBackoff);

@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -42,8 +41,8 @@ struct ReplicaVerification {
   std::map<std::string, kafka::Uuid> topic_ids;
   std::map<BrokerId, std::vector<TopicPartition>> replicas;  // the partitions on each broker
   std::map<TopicPartition, VerifiedPartition> partitions;
-  std::set<BrokerId> unreachable;  // the brokers that did not respond in the last round
-  bool misaligned = false;         // see ReplicaComparison; no further round is possible
+  std::map<BrokerId, std::string> unreachable;  // why these brokers did not respond in the last round
+  bool misaligned = false;                      // see ReplicaComparison; no further round is possible
 };
 
 struct StartVerificationOptions {

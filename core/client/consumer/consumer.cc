@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "core/client/consumer/fetched_chunk.h"
+#include "core/client/consumer/broker_fetch.h"
 #include "core/kafka/message/list_offsets.h"
 #include "core/kafka/releases.h"
 
@@ -18,26 +18,8 @@ namespace {
 constexpr Duration kCoordinatorWaitMax = ms(5000);
 // A coordinator soon learns of a new topic. If it still does not know the topic after this time, the topic was deleted.
 constexpr Duration kUnknownTopicWaitMax = ms(1000);
-constexpr int16_t kFirstFetchById = 13;
 // A topic cannot be deleted, created and filled between two fetches that are closer together.
 constexpr Duration kRecreationTimeMin = ms(100);
-
-using FetchedTopicNames = std::vector<std::pair<kafka::Uuid, std::string>>;
-
-void name_fetched_topics(kafka::FetchResponse& response, const FetchedTopicNames& names) {
-  for (auto& topic : response.responses) {
-    const auto name = std::ranges::find(names, topic.topic_id, &FetchedTopicNames::value_type::first);
-    if (name != names.end()) topic.topic = name->second;
-  }
-}
-
-kafka::FetchRequest fetch_for_version(kafka::FetchRequest request, int16_t version) {
-  if (version >= 12) return request;
-  for (auto& topic : request.topics) {
-    for (auto& partition : topic.partitions) partition.last_fetched_epoch = -1;
-  }
-  return request;
-}
 
 }  // namespace
 
@@ -283,58 +265,44 @@ void Consumer::pump() {
 }
 
 void Consumer::fetch(BrokerId node, const std::vector<TopicPartition>& list) {
-  kafka::FetchRequest request;
-  request.replica_id = -1;
+  BrokerFetch fetch;
+  kafka::FetchRequest& request = fetch.request;
   request.max_wait_ms = config_.fetch_max_wait_ms;
   request.min_bytes = config_.fetch_min_bytes;
   request.max_bytes = config_.fetch_max_bytes;
   request.isolation_level = config_.read_committed ? 1 : 0;
   request.rack_id = config_.rack;
 
+  const auto id_of = [this](const TopicPartition& tp) {
+    const TopicInfo* topic = client_.cluster().topic(tp.topic);
+    return topic != nullptr ? topic->id : kafka::Uuid();
+  };
+  const bool by_id =
+      BrokerFetch::takes_topic_ids(client_, node) && std::ranges::none_of(list, &kafka::Uuid::is_zero, id_of);
   std::map<TopicPartition, std::pair<uint64_t, Offset>> requested;
-  std::map<std::string, size_t> index;
-  FetchedTopicNames names;
-  const auto versions = client_.connections().versions(node, kafka::FetchRequest::kApiKey);
-  const bool by_id = versions && versions->max >= kFirstFetchById && std::ranges::all_of(list, [&](const auto& tp) {
-                       const TopicInfo* topic = client_.cluster().topic(tp.topic);
-                       return topic != nullptr && !topic->id.is_zero();
-                     });
   // The broker fills the response in request order, so rotate the partitions for fairness.
   const size_t first = rotate_++ % list.size();
   for (size_t i = 0; i < list.size(); ++i) {
     const TopicPartition& tp = list[(i + first) % list.size()];
     Partition& p = partitions_.at(tp);
-    const TopicInfo* topic = client_.cluster().topic(tp.topic);
-    const kafka::Uuid id = topic != nullptr ? topic->id : kafka::Uuid{};
-    if (p.topic_id.is_zero()) p.topic_id = id;
-    auto [it, fresh] = index.emplace(tp.topic, request.topics.size());
-    if (fresh) {
-      request.topics.push_back({.topic = tp.topic, .topic_id = p.topic_id});
-      names.emplace_back(p.topic_id, tp.topic);
-    }
-    auto& part = request.topics[it->second].partitions.emplace_back();
-    part.partition = tp.partition;
-    part.current_leader_epoch = leader_epoch(tp);
-    part.last_fetched_epoch = p.epochs.before(p.position);
+    if (p.topic_id.is_zero()) p.topic_id = id_of(tp);
     if (p.needs_leader) request.rack_id.clear();  // otherwise the leader names the follower again and checks nothing
     p.checks_recreation = !by_id && p.recreation.is_due(p.position, now());
-    part.fetch_offset = p.position - (p.checks_recreation ? 1 : 0);
-    part.partition_max_bytes = config_.max_partition_fetch_bytes;
+    fetch.add(tp, by_id ? p.topic_id : kafka::Uuid(),
+              {.current_leader_epoch = leader_epoch(tp),
+               .fetch_offset = p.position - (p.checks_recreation ? 1 : 0),
+               .last_fetched_epoch = p.epochs.before(p.position),
+               .partition_max_bytes = config_.max_partition_fetch_bytes});
     requested[tp] = {p.generation, p.position};
   }
 
   fetching_[node] = true;
-  SendOptions options;
-  options.min_version = 4;
-  options.max_version = by_id ? kFirstFetchById : kFirstFetchById - 1;
-  auto on_response = [this, node, asked = std::move(requested), topics = std::move(names), sent = now()](
-                         Result<kafka::FetchResponse> response, int16_t version) mutable {
+  auto on_response = [this, node, asked = std::move(requested),
+                      sent = now()](Result<kafka::FetchResponse> response) mutable {
     fetching_[node] = false;
-    if (response && version >= kFirstFetchById) name_fetched_topics(*response, topics);
     on_fetch(std::move(asked), node, sent, std::move(response));
   };
-  client_.send_versioned<kafka::FetchRequest, kafka::FetchResponse>(
-      node, std::bind_front(fetch_for_version, std::move(request)), options, lifetime_.guard(std::move(on_response)));
+  std::move(fetch).send(client_, node, 0, lifetime_.guard(std::move(on_response)));
 }
 
 void Consumer::on_fetch(std::map<TopicPartition, std::pair<uint64_t, Offset>> requested, BrokerId node, TimePoint sent,

@@ -248,6 +248,42 @@ TEST_CASE("a scan fetches a batch once, although its records exceed the partitio
   }
 }
 
+TEST_CASE("a long scan fetches ahead, decodes partitions side by side, and fetches each batch once") {
+  for (uint64_t seed = 0; seed < 4; ++seed) {
+    CAPTURE(seed);
+    Rng rng(seed);
+    BrowseFixture f(3);
+    size_t stored_bytes = 0;
+    for (FakeLog& log : f.logs) {
+      for (int64_t batch = 0; batch < 40; ++batch) {
+        std::string value(40'000, '.');
+        for (char& c : value) c = static_cast<char>(rng.below(256));
+        // With an odd seed, the merge reads one partition after the other.
+        log.append({{0, seed % 2 == 0 ? batch : 0, std::move(value)}}, {.codec = kafka::Codec::kLz4});
+        stored_bytes += log.batches.back().size();
+      }
+    }
+    f.fetch_batches_max = 2;
+    int running = 0, most_running = 0, fetches_while_decoding = 0;
+    ScanOptions options{.selection = {.topic = "t", .workers = 2}};
+    options.selection.run_slice = [&](std::function<void()> slice) -> Task<void> {
+      most_running = std::max(most_running, ++running);
+      const int fetches = f.fetches;
+      co_await f.admin->sleep(ms(50));
+      fetches_while_decoding += f.fetches - fetches;
+      slice();
+      --running;
+    };
+    const auto scan = f.run(RecordScan::open(*f.admin, options)).value();
+    std::vector<Record> all;
+    while (!scan->done()) std::ranges::move(f.run(scan->next({}), ms(1000)).value(), std::back_inserter(all));
+    CHECK(offsets_of(all) == expected_offsets(f, options.selection, options.direction));
+    CHECK(f.fetched_bytes < stored_bytes * 11 / 10);  // a response may end with a part of a batch
+    CHECK(most_running == 2);
+    CHECK(fetches_while_decoding > 5);
+  }
+}
+
 TEST_CASE("an empty topic needs no fetch, and a missing topic or partition is an error") {
   BrowseFixture f(3);
   const auto page = f.run(read_page(*f.admin, {.selection = {.topic = "t"}})).value();
