@@ -334,6 +334,7 @@ Task<AdminResult<void>> create_topics(Client& client, std::vector<NewTopic> topi
 
 Task<std::vector<AdminResult<bool>>> create_missing_topics(Client& client, std::vector<NewTopic> topics) {
   constexpr int64_t kPartitionsWanted = 500;  // all partitions of a request need a leader within its timeout
+  constexpr int32_t kDefaultPartitionsAssumed = 10;
   std::vector<AdminResult<bool>> is_new;
   while (is_new.size() < topics.size()) {
     std::vector<NewTopic> batch;
@@ -342,7 +343,7 @@ Task<std::vector<AdminResult<bool>>> create_missing_topics(Client& client, std::
     for (size_t i = is_new.size();
          i < topics.size() && partitions < kPartitionsWanted && names.insert(topics[i].name).second; ++i) {
       batch.emplace_back(topics[i]).may_exist = true;
-      partitions += std::max(topics[i].partitions, 1);
+      partitions += topics[i].partitions > 0 ? topics[i].partitions : kDefaultPartitionsAssumed;
     }
     CreationResults each;
     const AdminResult<void> sent = co_await send_create_topics(client, batch, &each);
@@ -353,6 +354,9 @@ Task<std::vector<AdminResult<bool>>> create_missing_topics(Client& client, std::
         break;
       }
       const AdminResult<void>& created = found->second;
+      // Under a quota, each topic gets a whole timeout.
+      if (!created && created.error().kafka_error == ErrorCode::kThrottlingQuotaExceeded && &topic != batch.data())
+        break;
       if (created || created.error().kafka_error == ErrorCode::kTopicAlreadyExists) {
         is_new.emplace_back(created.has_value());
       } else {
