@@ -16,16 +16,13 @@ namespace {
 // DescribeClientQuotasRequest.MATCH_TYPE_* @ 3.4.0.
 constexpr int8_t kQuotaMatchExact = 0, kQuotaMatchDefault = 1, kQuotaMatchAny = 2;
 
+// Brokers return the entries and their parts in any order.
+using QuotaEntityKey = std::map<std::string, std::optional<std::string>>;
+
 Task<AdminResult<void>> send_quota_change(Client& client, QuotaChange change, bool validate_only) {
-  kafka::AlterClientQuotasRequest request;
-  request.validate_only = validate_only;
-  auto& entry = request.entries.emplace_back();
-  for (const QuotaEntityPart& part : change.entity) entry.entity.push_back({part.type, part.name});
-  for (const auto& [key, value] : change.set) entry.ops.push_back({key, value, false});
-  for (const std::string& key : change.remove) entry.ops.push_back({key, 0, true});
-  KZ_CO_TRY(const auto response, co_await client.send<kafka::AlterClientQuotasResponse>(
-                                     "alterClientQuotas", Route::any(), 0, std::move(request)));
-  co_return first_entry_error(response.body.entries);
+  std::vector<QuotaChange> changes{std::move(change)};
+  KZ_CO_TRY(const auto results, co_await change_quotas(client, std::move(changes), validate_only));
+  co_return results.front();
 }
 
 }  // namespace
@@ -76,6 +73,39 @@ Task<AdminResult<QuotaChangePlan>> plan_quota_change(Client& client, QuotaChange
   }
   if (unknown.empty() || plan.change.may_be_unset) co_return std::move(plan);
   co_return std::unexpected(AdminError::invalid_config(fmt::format("Invalid config(s): {}", fmt::join(unknown, ","))));
+}
+
+Task<AdminResult<std::vector<AdminResult<void>>>> change_quotas(Client& client, std::vector<QuotaChange> changes,
+                                                                bool validate_only) {
+  kafka::AlterClientQuotasRequest request;
+  request.validate_only = validate_only;
+  std::map<QuotaEntityKey, size_t> entries;  // a request may have each entity only once
+  std::vector<size_t> entry_of_change;
+  for (const QuotaChange& change : changes) {
+    QuotaEntityKey entity;
+    for (const QuotaEntityPart& part : change.entity) entity[part.type] = part.name;
+    const auto [index, is_new] = entries.try_emplace(std::move(entity), request.entries.size());
+    entry_of_change.push_back(index->second);
+    auto& entry = is_new ? request.entries.emplace_back() : request.entries[index->second];
+    if (is_new) {
+      for (const QuotaEntityPart& part : change.entity) entry.entity.push_back({part.type, part.name});
+    }
+    for (const auto& [key, value] : change.set) entry.ops.push_back({key, value, false});
+    for (const std::string& key : change.remove) entry.ops.push_back({key, 0, true});
+  }
+  KZ_CO_TRY(const auto response, co_await client.send<kafka::AlterClientQuotasResponse>(
+                                     "alterClientQuotas", Route::any(), 0, std::move(request)));
+  std::vector<AdminResult<void>> by_entry(entries.size());
+  for (const auto& entry : response.body.entries) {
+    if (entry.error_code == kafka::ErrorCode::kNone) continue;
+    QuotaEntityKey entity;
+    for (const auto& part : entry.entity) entity[part.entity_type] = part.entity_name;
+    if (!entries.contains(entity)) co_return error_of(entry);
+    by_entry[entries.at(entity)] = error_of(entry);
+  }
+  std::vector<AdminResult<void>> results;
+  for (const size_t entry : entry_of_change) results.push_back(by_entry[entry]);
+  co_return std::move(results);
 }
 
 Task<AdminResult<void>> validate_quota_change(Client& client, QuotaChangePlan plan) {

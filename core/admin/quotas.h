@@ -57,5 +57,8 @@ Task<AdminResult<QuotaChangePlan>> plan_quota_change(Client& client, QuotaChange
 // Has a broker check the plan without applying it.
 Task<AdminResult<void>> validate_quota_change(Client& client, QuotaChangePlan plan);
 Task<AdminResult<void>> apply_quota_change(Client& client, QuotaChangePlan plan);
+// Sends one request, and returns a result for each change. The changes of one entity fail together.
+Task<AdminResult<std::vector<AdminResult<void>>>> change_quotas(Client& client, std::vector<QuotaChange> changes,
+                                                                bool validate_only);
 
 }  // namespace kz::admin

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <ranges>
 #include <utility>
 #include <vector>
 
@@ -198,9 +199,23 @@ class StateApplier {
     KZ_RETURN_IF_ERROR(send_each(shown.plan.partitions, [validate](admin::Client& client, admin::NewPartitions topic) {
       return (validate ? admin::validate_add_partitions : admin::add_partitions)(client, {std::move(topic)});
     }));
-    KZ_RETURN_IF_ERROR(send_each(shown.plan.quotas, [validate](admin::Client& client, admin::QuotaChange change) {
-      return (validate ? admin::validate_quota_change : admin::apply_quota_change)(client, {std::move(change), {}});
-    }));
+    return send_quotas(shown.plan.quotas, validate);
+  }
+
+  Done send_quotas(std::span<const StateChange<admin::QuotaChange>> all, bool validate) {
+    constexpr size_t kQuotasPerRequest = 500;  // Apache's broker writes one znode after the other
+    for (const auto changes : all | std::views::chunk(kQuotasPerRequest)) {
+      std::vector<admin::QuotaChange> requests;
+      for (const auto& change : changes) requests.push_back(change.request);
+      KZ_TRY(const auto results, tool_.session.run(admin::change_quotas, requests, validate));
+      // An entity's quotas fail together, so prefer the one that the error names.
+      std::optional<size_t> failed;
+      for (size_t i = 0; i < results.size(); ++i) {
+        const auto is_named = [&](const auto& quota) { return results[i].error().message.contains(quota.first); };
+        if (!results[i] && (!failed || std::ranges::any_of(requests[i].set, is_named))) failed = i;
+      }
+      if (failed) return rejected(changes[*failed], results[*failed].error());
+    }
     return {};
   }
 

@@ -2,9 +2,11 @@
 
 import contextlib
 import tomllib
+import types
 
 import pytest
 
+import kzlib
 from kzlib.kafka.cluster import Cluster
 from kzlib.tools.terminal import Terminal
 
@@ -71,9 +73,25 @@ def one_topic(name, *lines, partitions=1):
     return "\n".join([f'[topics."{name}"]', f"partitions = {partitions}", *lines, ""])
 
 
-@pytest.mark.parametrize("release", ["kz", *(pytest.param(r, marks=pytest.mark.jvm) for r in ("2.7.1", "3.9.1"))])
+@contextlib.contextmanager
+def with_authorizer(kz, directory, release):
+    if not release.startswith("4."):
+        with contextlib.closing(Cluster(kz, directory, [release], AUTHORIZER)) as cluster:
+            yield cluster
+        return
+    broker = kzlib.KraftBroker(release, directory)
+    try:
+        address = broker.wait_ready().bootstrap
+        yield types.SimpleNamespace(tool=lambda name, *args, **kw: kzlib.run(kz, name, "-b", address, *args, **kw))
+    finally:
+        broker.kill()
+
+
+@pytest.mark.parametrize(
+    "release", ["kz", *(pytest.param(r, marks=pytest.mark.jvm) for r in ("2.7.1", "3.9.1", "4.4.0"))]
+)
 def test_round_trip_and_pruning(kz, tmp_path, release):
-    with contextlib.closing(Cluster(kz, tmp_path, [release], AUTHORIZER)) as cluster:
+    with with_authorizer(kz, tmp_path, release) as cluster:
         empty = export(cluster)
         assert "Would apply 9 changes" in apply(cluster, tmp_path, STATE, "--dry-run", check=2).stdout
         assert export(cluster) == empty
@@ -192,3 +210,18 @@ def test_many_topics_are_created_in_few_requests(start_dev, tmp_path):
     cluster.run("apply", tmp_path / "state.toml")
     assert len(cluster.run("topics", "--list").split()) == 100
     assert 0 < len(cluster.requests("create-topics")) <= 4
+
+
+def test_many_quotas_are_set_in_few_requests_and_an_error_names_its_entity(start_dev, tmp_path):
+    dev = start_dev()
+    quotas = [f"[[quotas]]\nuser = 'u{i:03}'\nconsumer_byte_rate = 1\nproducer_byte_rate = 2\n" for i in range(300)]
+    wrong = [
+        *quotas[:100],
+        "[[quotas]]\nuser = 'wrong'\nconsumer_byte_rate = 1\nproducer_byte_rate = 0.5\n",
+        *quotas[100:],
+    ]
+    assert "state.toml:404: quota of user wrong" in apply(dev, tmp_path, "".join(wrong), check=1).stderr
+    before = len(dev.requests("alter-client-quotas"))
+    apply(dev, tmp_path, "".join(quotas))
+    assert len(dev.requests("alter-client-quotas")) == before + 4
+    assert tomllib.loads(export(dev))["quotas"] == tomllib.loads("".join(quotas))["quotas"]
