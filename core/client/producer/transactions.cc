@@ -33,11 +33,9 @@ Transactions::Transactions(KafkaClient& client, Config config)
       log_("org.apache.kafka.clients.producer.internals.TransactionManager", client.config().log_prefix) {}
 
 void Transactions::later(std::function<void()> fn) {
-  // Each transaction may have to wait until the coordinator has completed the previous one, which takes little time.
-  constexpr int32_t kConcurrentTransactionsBackoffMs = 20;
-  const int32_t limit_ms =
-      last_error_ == ErrorCode::kConcurrentTransactions ? kConcurrentTransactionsBackoffMs : INT32_MAX;
-  client_.executor().after(ms(std::min(config_.retry_backoff_ms, limit_ms)), lifetime_.guard(std::move(fn)));
+  // The first metadata and the end of the previous transaction take little time, so the pauses start short.
+  pause_ms_ = static_cast<int32_t>(std::min<int64_t>(config_.retry_backoff_ms, 2 * int64_t{pause_ms_} + 1));
+  client_.executor().after(ms(pause_ms_), lifetime_.guard(std::move(fn)));
 }
 
 void Transactions::with_coordinator(std::function<void(BrokerId)> fn) {
@@ -76,6 +74,7 @@ void Transactions::send_to_coordinator(Req request, std::function<ErrorCode(cons
           const ErrorCode error = response ? error_of(*response) : ErrorCode::kNetworkException;
           last_error_ = error;
           if (needs_coordinator_lookup(error)) coordinator_ = -1;
+          if (error == ErrorCode::kNone) pause_ms_ = 0;
           if (!is_retriable_txn_error(error)) return done(error, response ? &*response : nullptr);
           later([this, request, error_of, done] { send_to_coordinator<Req, Resp>(request, error_of, done); });
         }));
