@@ -64,8 +64,9 @@ class ZnodeImport {
     progress_.clear();
     if (!status && !unfinished_.empty()) {
       status.error().message += fmt::format(
-          "\nParents such as {} may keep a temporary ACL that admits {}; correct the cause and repeat the import",
-          unfinished_.front().node.path, importer_ && importer_->scheme == "auth" ? "the importer" : "anyone");
+          "\nParents such as {} may keep a temporary ACL that admits the importer; correct the cause and repeat the "
+          "import",
+          unfinished_.front().node.path);
     }
     KZ_RETURN_IF_ERROR(status);
     session_.console().error(fmt::format("Znodes: {} created, {} overwritten, {} unchanged, {} skipped", created_,
@@ -125,8 +126,8 @@ class ZnodeImport {
       const ZnodeLine& node = batch[i];
       const ZnodeLine* following = i + 1 < batch.size() ? &batch[i + 1] : next_ ? &*next_ : nullptr;
       const bool is_parent = following != nullptr && is_in_subtree(following->path, node.path);
-      // The temporary ACL must not show anyone what the final one hides.
-      if (is_parent && !anyone_may(zk::kPermRead | zk::kPermCreate, node.acl) && importer().scheme == "world")
+      // The temporary ACL would admit anyone.
+      if (is_parent && !anyone_may(zk::kPermCreate, node.acl) && !is_authenticated())
         return cli_error(node.path + " is protected and has children; authenticate to import it");
       const zk::KeeperCode code = admin::znode_code(existing[i]);
       if (code == zk::KeeperCode::kNoNode) {
@@ -165,19 +166,17 @@ class ZnodeImport {
     zk::AclList acl = node.acl;
     if (!is_parent || anyone_may(zk::kPermCreate, acl)) return acl;
     unfinished_.push_back({ImportWrite::Kind::kAcl, {.path = node.path, .acl = acl}});
-    acl.push_back({zk::kPermAll, importer()});
+    acl.push_back({zk::kPermAll, {"auth", ""}});
     acl.push_back(unfinished_import_mark());
     return acl;
   }
 
-  const zk::Id& importer() {
-    if (importer_) return *importer_;
+  bool is_authenticated() {
+    if (authenticated_) return *authenticated_;
     // This changes nothing. A server rejects the scheme "auth" from an unauthenticated client before any other check.
-    importer_ = zk::Id{"auth", ""};
-    const zk::AclList own{{zk::kPermAll, *importer_}};
+    const zk::AclList own{{zk::kPermAll, {"auth", ""}}};
     const auto probe = session_.run(admin::set_znode_acl, root_, own, kImpossibleAclVersion);
-    if (admin::znode_code(probe) == zk::KeeperCode::kInvalidAcl) importer_ = zk::Id{"world", "anyone"};
-    return *importer_;
+    return authenticated_.emplace(admin::znode_code(probe) != zk::KeeperCode::kInvalidAcl);
   }
 
   CliStatus finish_complete_parents() {
@@ -223,7 +222,7 @@ class ZnodeImport {
   size_t line_number_ = 0, batch_bytes_ = 0;
   std::vector<ImportWrite> writes_;      // of the current batch, with parents before their children
   std::vector<ImportWrite> unfinished_;  // these set the final ACLs
-  std::optional<zk::Id> importer_;
+  std::optional<bool> authenticated_;
   int64_t created_ = 0, overwritten_ = 0, unchanged_ = 0, skipped_ = 0;
 };
 

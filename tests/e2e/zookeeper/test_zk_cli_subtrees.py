@@ -52,22 +52,21 @@ def test_export_prints_only_sorted_lines_without_ephemerals(cli, dev):
 def test_import_overwrites_only_when_told_to(cli):
     cli("import {}", line(".", "") + line("a", "old") + line("b") + line("kept"))
     text = line(".") + line("a", "new", READ_ONLY) + line("b", None, READ_ONLY) + line("b/child") + line("c")
-    errors = cli("import {}", text, check=1).stderr
+    errors = cli(input=f"{LOGIN}import {cli.root}\n{text}", check=1).stderr
     assert f"{cli.root}: its data differs" in errors and "/b: its ACL differs" in errors
     unchanged = line(".", "") + line("a", "old") + line("b") + line("b/child") + line("c") + line("kept")
     assert cli("export {}").stdout == unchanged
-    assert "3 overwritten" in cli("import {} --overwrite", text).stderr
+    assert "3 overwritten" in cli(input=f"{LOGIN}import {cli.root} --overwrite\n{text}").stderr
     assert cli("export {}").stdout == text + line("kept")
 
 
-@pytest.mark.parametrize("login", ["", LOGIN], ids=["anonymous", "authenticated"])
-def test_an_import_below_read_only_parents_continues_after_a_failure(cli, login):
+def test_an_import_below_read_only_parents_continues_after_a_failure(cli):
     paths = [".", *(f"d{i}{leaf}" for i in range(4) for leaf in ["", *(f"/n{j:03}" for j in range(600))])]
     lines = [line(path, path, READ_ONLY) for path in paths]
-    command = f"{login}import {cli.root}\n"
+    command = f"{LOGIN}import {cli.root}\n"
     errors = cli(input=command + "".join(lines[:1500]) + lines[1500][:20], check=1).stderr
     assert "line 1501 " in errors and "temporary ACL" in errors
-    assert ("'world,'anyone\n: cdrwa" in cli("getAcl {}/d1").stdout) == (not login)
+    assert "'world,'anyone\n: r\n" in (acl := cli("getAcl {}/d1").stdout) and acl.count("world") == 1
     assert "1405 created, 0 overwritten, 1000 unchanged" in cli(input=command + "".join(lines)).stderr
     assert cli("export {}").stdout == "".join(lines)
 
@@ -81,9 +80,10 @@ def test_overwritten_data_gets_its_acl_although_another_write_fails(cli):
 
 def test_an_import_continues_after_a_rejected_write(cli):
     parent = line(".", None, READ_ONLY)
-    assert "Acl is not valid" in cli("import {}", parent + line("a", None, "no:such:r") + line("b"), check=1).stderr
-    assert "temporary ACL" in cli("export {}", check=1).stderr
-    cli("import {}", parent + line("a") + line("b"))
+    start = f"{LOGIN}import {cli.root}\n{parent}"
+    assert "Acl is not valid" in cli(input=start + line("a", None, "no:such:r") + line("b"), check=1).stderr
+    assert "temporary ACL" in cli(input=f"{LOGIN}export {cli.root}\n", check=1).stderr
+    cli(input=start + line("a") + line("b"))
     assert cli("export {}").stdout == parent + line("a") + line("b")
 
 
@@ -92,8 +92,7 @@ def test_an_import_continues_after_a_rejected_write(cli):
 )
 def test_protected_znodes_need_a_login(cli, acl, error):
     text = line(".") + line("a", "secret", *acl) + line("a/b", "secret", *acl)
-    if READ_ONLY not in acl:
-        assert "authenticate to import it" in cli("import {}", text, check=1).stderr
+    assert "authenticate to import it" in cli("import {}", text, check=1).stderr
     cli(input=f"{LOGIN}import {cli.root}\n{text}")
     assert error in cli("export {}", check=1).stderr
     assert "authenticate to" in cli("import {}", text, check=1).stderr
