@@ -10,6 +10,7 @@
 #include "cmd/kafka/copy/copy_groups.h"
 #include "cmd/kafka/copy/copy_schemas.h"
 #include "cmd/kafka/records/consume_scan.h"
+#include "cmd/kafka/records/scan_workers.h"
 #include "cmd/process/background_task.h"
 #include "cmd/process/end_signal.h"
 #include "cmd/process/logging.h"
@@ -136,6 +137,8 @@ class Copier {
     options.selection.topic = source_.name;
     options.selection.read_committed = true;
     options.skip_unavailable = false;
+    ScanWorkers workers(tool_.session.runtime().executor());
+    workers.serve(options.selection);
     if (!writer_.positions().empty()) options.start = admin::LogPosition::at(writer_.positions());
     KZ_TRY(const auto scan, tool_.session.run(admin::RecordScan::open, options));
     KZ_RETURN_IF_ERROR(check_start(*scan));

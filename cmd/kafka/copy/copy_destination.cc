@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "cmd/cli/command_target.h"
 #include "cmd/cli/config_toml.h"
 #include "cmd/kafka/copy/copy_state.h"
 #include "cmd/kafka_client/plain_error.h"
@@ -114,6 +115,7 @@ ToolError at_destination(ToolError error) {
 }
 
 std::expected<DestinationCluster, ToolError> open_destination(const Parsed& options) {
+  CommandWords target = hint_target().words;
   std::string servers = options.get("bootstrap-server"), file = options.get("command-config");
   if (options.has("to-context")) {
     const auto contexts = configured_contexts(is_client_property);
@@ -125,15 +127,21 @@ std::expected<DestinationCluster, ToolError> open_destination(const Parsed& opti
           "`kz context list` shows the contexts");
     }
     set_client_defaults(found->values);
+    target = {"--context", found->name};
     servers = found->values.at("bootstrap-server");
     file = found->values.contains("command-config") ? found->values.at("command-config") : "";
   } else if (options.has("to-bootstrap-server")) {
     set_client_defaults({});
     servers = options.get("to-bootstrap-server");
     file = options.get("to-command-config");
+    target = {"-b", servers};
+    if (!file.empty()) target.insert(target.end(), {"--command-config", file});
   }
-  DestinationCluster cluster;
-  KZ_TRY(cluster.session, AdminSession::open(servers, file));
+  DestinationCluster cluster{target};  // takes the default properties, so it must not be created earlier
+  const HintTarget source = std::exchange(hint_target(), {target, servers, ""});
+  auto session = AdminSession::open(servers, file);
+  hint_target() = source;
+  KZ_TRY(cluster.session, std::move(session));
   if (!file.empty()) KZ_RETURN_IF_ERROR(cluster.producer.load(file));
   cluster.producer.set("bootstrap.servers", servers);
   return cluster;

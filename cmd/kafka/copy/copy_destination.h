@@ -22,7 +22,8 @@ struct CopiedTopic {
 };
 
 struct DestinationCluster {
-  std::unique_ptr<AdminSession> session;
+  CommandWords target;  // selects it in a suggested command
+  std::unique_ptr<AdminSession> session{};
   ClientConfig producer{ClientKind::kProducer};
 };
 

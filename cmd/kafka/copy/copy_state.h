@@ -3,8 +3,9 @@
 // The records of kCopyStateTopic have these keys, and each value is a JSON array of integers:
 //   JOB/claim          []. A run commits it first, which ends the transactions of all other runs.
 //   JOB/times          [since, until] in milliseconds, as the first run understood them; -1 if not given.
+//                      It precedes all that follows and is never replaced, so its absence shows a loss of records.
 //   JOB/no-runs        []. Some records were copied within a cluster or with --repartition, and have no runs.
-//   JOB/written        []. The destination has records of this job.
+//   JOB/written        [count] of the records that the destination has from this job.
 //   JOB/position/P     [offset]: the records of partition P before it have been copied or filtered out.
 //   JOB/runs/P/OFFSET  source, destination and length of each run. The two offsets count from the previous run's.
 #pragma once

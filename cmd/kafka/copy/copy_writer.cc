@@ -19,8 +19,8 @@ namespace {
 
 constexpr size_t kCopyRunsPerRecord = 5000;
 constexpr size_t kCopyRequestBytesMax = size_t{64} << 20;  // the topic's max.message.bytes should decide
-constexpr std::chrono::milliseconds kCopyStatePoll(100);
-constexpr int kCopyStatePollsBeforeHint = 20;
+constexpr std::chrono::milliseconds kCopyStatePollMax(100);
+constexpr int kCopyStatePollsBeforeHint = 25;
 
 std::unexpected<ToolError> copy_write_error(const std::string& exception_and_message, ToolError error) {
   const auto is = [&](const char* name) { return exception_and_message.contains(name); };
@@ -32,7 +32,7 @@ std::unexpected<ToolError> copy_write_error(const std::string& exception_and_mes
   } else if (is("RecordTooLarge")) {
     error.hint = "raise the topic's max.message.bytes; the same command then continues the copy";
   } else if (is("InvalidRecord")) {
-    error.hint = "";
+    error.hint = is("without key") ? "copy to a topic without cleanup.policy=compact" : "";
   }
   return std::unexpected(at_destination(std::move(error)));
 }
@@ -52,6 +52,7 @@ Done CopyWriter::open(kafka::Codec codec) {
   config.set_default("client.id", "kz-copy");
   KZ_RETURN_IF_ERROR(config.check());
   KZ_TRY(ProducerSetup setup, producer_setup(config));
+  setup.kafka.target = cluster_.target;
   setup.kafka.allow_auto_topic_creation = false;
   setup.kafka.bootstrap_responded = true;
   setup.producer.transactional_id = kCopyTransactionPrefix + job_;
@@ -64,18 +65,23 @@ Done CopyWriter::open(kafka::Codec codec) {
   KZ_RETURN_IF_ERROR(end_transaction());
   const Done read = read_state("", [this](std::string_view key, int32_t partition, std::vector<int64_t> numbers) {
     lacks_runs_ = lacks_runs_ || key == "no-runs";
-    has_written_ = has_written_ || key == "written";
+    if (key == "written" && numbers.size() == 1) earlier_records_ = numbers.front();
     if (key == "times" && numbers.size() == 2) times_ = numbers;
     if (key.starts_with("position/") && numbers.size() == 1) positions_[partition] = numbers.front();
   });
-  return read.and_then([this] { return check_not_recreated(); }).transform_error(at_destination);
+  return read.and_then([this] { return check_progress(); }).transform_error(at_destination);
 }
 
-// Without topic ids, a destination that is created again has the same job, whose progress would skip its records.
-Done CopyWriter::check_not_recreated() {
-  if (!has_written_ || !topic_.info.id.is_zero()) return {};
+Done CopyWriter::check_progress() {
+  if (times_.empty() && !positions_.empty()) {
+    return std::unexpected(message_only_error(
+        fmt::format("the oldest records of {} were deleted, so the copy's progress is incomplete", kCopyStateTopic),
+        "copy to a new topic"));
+  }
+  // Without topic ids, a destination that is created again has the same job, whose progress would skip its records.
+  if (!topic_.info.id.is_zero()) return {};
   KZ_TRY(const admin::OffsetsByPartition ends, log_ends_of(*cluster_.session, topic_, admin::offset_spec::kLatest));
-  if (std::ranges::any_of(ends, [](const auto& end) { return end.second > 0; })) return {};
+  if (std::ranges::fold_left(ends | std::views::values, Offset{0}, std::plus()) >= earlier_records_) return {};
   return std::unexpected(message_only_error(
       topic_.name + " was created again after a copy, and its brokers have no topic ids", "copy to a new name"));
 }
@@ -94,7 +100,7 @@ Done CopyWriter::read_state(const std::string& prefix, const Visit& visit) {
     if (stable.at(0) >= end.at(0)) break;
     if (end_signal() != 0) return std::unexpected(message_only_error("interrupted"));
     if (polls == kCopyStatePollsBeforeHint) hint("waiting for the transaction of another copy to end or to expire");
-    std::this_thread::sleep_for(kCopyStatePoll);
+    std::this_thread::sleep_for(std::min(std::chrono::milliseconds(1 << std::min(polls, 7)), kCopyStatePollMax));
   }
 
   admin::ScanOptions options{.selection = {.topic = kCopyStateTopic, .partitions = {0}}};
@@ -177,13 +183,14 @@ Done CopyWriter::commit(const admin::OffsetsByPartition& positions) {
     return std::unexpected(message_only_error("the destination has not reported the offsets of a repeated batch",
                                               "the same command continues the copy"));
   }
+  if (positions_.empty()) put_state("times", times_);
   for (const auto& [partition, runs] : std::exchange(runs_, {})) {
     for (const auto part : std::span(runs) | std::views::chunk(kCopyRunsPerRecord))
       put_state(fmt::format("runs/{}/{}", partition, part.front().source), numbers_of_runs(part));
   }
   if (!keeps_runs_ && !std::exchange(lacks_runs_, true)) put_state("no-runs", {});
-  if (sent_records_ > 0 && !std::exchange(has_written_, true)) put_state("written", {});
-  if (positions_.empty()) put_state("times", times_);
+  if (const int64_t count = earlier_records_ + sent_records_; sent_records_ > committed_records_)
+    put_state("written", {&count, 1});
   for (const auto& [partition, offset] : positions) {
     const auto known = positions_.find(partition);
     if (known == positions_.end() || known->second != offset)

@@ -45,7 +45,7 @@ class CopyWriter {
   Done read_state(const std::string& prefix, const Visit& visit);
   void put_state(const std::string& key, std::span<const int64_t> numbers);
   void on_delivery(const client::Delivery& delivery);
-  Done check_not_recreated();
+  Done check_progress();
   Done end_transaction();
   Done check_sink();
 
@@ -55,8 +55,8 @@ class CopyWriter {
   const bool keeps_runs_;
   admin::OffsetsByPartition positions_;
   std::vector<int64_t> times_;
-  int64_t sent_records_ = 0, committed_records_ = 0;
-  bool in_transaction_ = false, lacks_runs_ = false, has_written_ = false;
+  int64_t sent_records_ = 0, committed_records_ = 0, earlier_records_ = 0;
+  bool in_transaction_ = false, lacks_runs_ = false;
   // These two belong to the sink's reactor while records are in flight.
   std::map<int32_t, std::vector<CopiedRun>> runs_;
   bool lacks_offsets_ = false;

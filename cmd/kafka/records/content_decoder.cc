@@ -46,6 +46,7 @@ std::unexpected<ToolError> stopped_before(const admin::Record& record, const Fai
 std::expected<ContentDecoder, ToolError> ContentDecoder::open(Tool& tool, const std::vector<std::string>& topics,
                                                               ContentFilter filter, bool output_needs_json) {
   ContentDecoder decoder;
+  decoder.command_ = tool.invocation.command->name;
   decoder.filter_ = std::move(filter);
   if (tool.options.get("decode") == "none" || (!output_needs_json && !decoder.has_filter())) return decoder;
   KZ_TRY(decoder.source_, SchemaSource::open(tool));
@@ -84,9 +85,9 @@ void ContentDecoder::leave_out(std::string_view what, const admin::Record& recor
   const std::string name = fmt::format("{}{}-{}@{}", what, record.topic, record.partition, record.offset);
   if (!left_out_.insert(name).second) return;  // --tail reads a record twice
   if (left_out_.size() > kReportedProblemsMax) {
-    std::fputs("kz consume: left out more records\n", stderr);
+    fmt::print(stderr, "kz {}: left out more records\n", command_);
   } else {
-    fmt::print(stderr, "kz consume: left out {}: {}\n", name, escape_to_one_line(why));
+    fmt::print(stderr, "kz {}: left out {}: {}\n", command_, name, escape_to_one_line(why));
   }
 }
 
@@ -97,9 +98,10 @@ void ContentDecoder::report_problem(const SelectedRecord& record) {
   reported_.push_back(problem);
   const admin::Record& r = record.stored;
   if (reported_.size() > kReportedProblemsMax) {
-    std::fputs("kz consume: more records are not decoded; -o text shows the reason for each\n", stderr);
+    fmt::print(stderr, "kz {}: more records are not decoded; `kz consume -o text` shows the reason for each\n",
+               command_);
   } else {
-    fmt::print(stderr, "kz consume: {}-{}@{}: {}\n", r.topic, r.partition, r.offset, escape_to_one_line(problem));
+    fmt::print(stderr, "kz {}: {}-{}@{}: {}\n", command_, r.topic, r.partition, r.offset, escape_to_one_line(problem));
   }
 }
 

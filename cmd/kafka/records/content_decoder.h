@@ -42,6 +42,7 @@ class ContentDecoder {
   bool decodes(const admin::ScannedRecord& record) const;
 
   std::optional<SchemaSource> source_;  // absent if nothing is decoded
+  std::string_view command_;            // for messages
   ContentFilter filter_;
   bool decodes_every_record_ = false;
   SelectedRecord current_;

@@ -1,5 +1,6 @@
 """`kz copy` copies each record once, whatever is killed, and refuses what would lose or misplace records."""
 
+import contextlib
 import json
 import random
 import subprocess
@@ -8,6 +9,8 @@ import pytest
 from confluent_kafka import Consumer
 
 import kzlib
+from kzlib.kafka.cluster import Cluster
+from kzlib.security import secured
 from kzlib.tools import copies
 from kzlib.tools.terminal import Terminal
 
@@ -178,11 +181,66 @@ def test_a_destination_that_is_created_again_ends_the_copy(kz, source, target):
 
 def test_without_topic_ids_a_destination_that_is_created_again_is_refused(kz, start_dev):
     old = start_dev(topics={"t": 1}, config=SMALL | {"inter.broker.protocol.version": "2.7"})
-    old.run("produce", "t", input="a\n")
-    for count in "1 record", "0 records":
+    old.run("produce", "t", input="a\nb\n")
+    for count in "2 records", "0 records":
         assert f"Copied {count}" in kzlib.run(*command(kz, old, name="u"), check=0).stdout
     old.run("topics", "delete", "u", "--yes")
     assert "u was created again" in kzlib.run(*command(kz, old, name="u"), check=1).stderr
+    old.run("produce", "u", input="another\n")
+    assert "u was created again" in kzlib.run(*command(kz, old, name="u"), check=1).stderr
+
+
+def test_progress_that_has_lost_its_oldest_records_is_refused(kz, source, target):
+    for numbers in range(50), range(50, 100):
+        copies.write(source.bootstrap_servers, "t", numbers)
+        kzlib.run(*command(kz, source, target), check=0)
+    copies.commit(source.bootstrap_servers, "t", "g", 2)
+    keys = target.run("consume", "_kz_copy", "--format", r"%o %k\n").splitlines()
+    first_runs = next(int(line.split()[0]) for line in keys if "/runs/" in line)
+    target.run("configs", "set", "_kz_copy", "cleanup.policy=delete", "--yes")
+    deleted = {"partitions": [{"topic": "_kz_copy", "partition": 0, "offset": first_runs + 1}]}
+    target.run("delete-records", "--offset-json-file", "/dev/stdin", "--yes", input=json.dumps(deleted))
+    target.run("configs", "set", "_kz_copy", "cleanup.policy=compact", "--yes")
+    refused = kzlib.run(*command(kz, source, target, "--with-groups"), check=1)
+    assert "the oldest records of _kz_copy were deleted" in refused.stderr and "Moved" not in refused.stdout
+
+
+def test_a_record_without_a_key_needs_a_destination_that_is_not_compacted(kz, source):
+    source.run("produce", "t", input="a\n")
+    source.run("topics", "create", "u", "-p", copies.PARTITIONS, "--config", "cleanup.policy=compact")
+    assert "a topic without cleanup.policy=compact" in kzlib.run(*command(kz, source, name="u"), check=1).stderr
+
+
+def test_a_stall_at_the_destination_does_not_suggest_the_source(kz, source):
+    nowhere = f"127.0.0.1:{kzlib.free_port()}"
+    refused = kzlib.run(*command(kz, source, None, "--to-bootstrap-server", nowhere), check=1).stderr
+    assert nowhere in refused and source.bootstrap_servers not in refused
+
+
+def test_each_cluster_has_its_own_security(kz, source, tmp_path):
+    authority, stores = secured.stores(tmp_path / "certs", "pem")
+    port = kzlib.free_port()
+
+    def listeners(broker):
+        return (
+            f"listeners=PLAINTEXT://127.0.0.1:{broker.port},SASL_SSL://localhost:{port}\nsasl.enabled.mechanisms=PLAIN\n"
+            f"listener.name.sasl_ssl.plain.sasl.jaas.config={secured.PLAIN}\n{stores}"
+        )
+
+    login = secured.client_file(tmp_path / "client", "SASL_SSL", authority, "PLAIN", "admin", "admin-secret")
+    own, other = source.bootstrap_servers, f"localhost:{port}"
+    copies.write(own, "t", range(100))
+    with contextlib.closing(Cluster(kz, tmp_path, ["kz"], copies.ONE_BROKER, listeners)):
+        kzlib.run(*command(kz, source, None, "--to-bootstrap-server", other, "--to-command-config", login), check=0)
+        kzlib.wait_for(
+            "the copy of the copy",
+            lambda: (
+                kzlib.run(
+                    kz, "copy", "t", "u", "-b", other, "--command-config", login, "--to-bootstrap-server", own, check=0
+                )
+                and copies.read(own, "u") == copies.read(own, "t")
+            ),
+        )
 
 
 def test_a_missing_permission_at_the_destination_suggests_no_acl_at_the_source(kz, source, start_dev):

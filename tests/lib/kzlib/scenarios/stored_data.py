@@ -68,7 +68,9 @@ def fill_kafka(bootstrap: str, replicas: int) -> confluent_kafka.Producer:
         config = {"bootstrap.servers": bootstrap, "enable.idempotence": True, "compression.type": codec}
         producer = confluent_kafka.Producer(config)
         for n in range(8):
-            send(producer, "plain", f"{codec} {n}".ljust(80, "."), key=f"é{n}", partition=n % 2, headers={"codec": codec})
+            send(
+                producer, "plain", f"{codec} {n}".ljust(80, "."), key=f"é{n}", partition=n % 2, headers={"codec": codec}
+            )
     results(client.delete_records([TopicPartition("plain", 1, 3)]))
 
     # The last keys fill the active segment, which is not compacted.

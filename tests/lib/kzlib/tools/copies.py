@@ -8,6 +8,13 @@ from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition
 import kzlib
 
 PARTITIONS = 3
+ONE_BROKER = "".join(
+    f"{key}=1\n"
+    for key in (
+        "offsets.topic.replication.factor", "offsets.topic.num.partitions", "transaction.state.log.min.isr",
+        "transaction.state.log.replication.factor", "transaction.state.log.num.partitions",
+    )
+)  # fmt: skip
 
 
 def write(bootstrap: str, topic: str, numbers: range) -> None:
