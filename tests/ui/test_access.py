@@ -83,6 +83,11 @@ def test_read_only_with_two_clusters(cluster, start_console, open_tab):
     expect(ui.rows("Topics")).to_have_count(0)
 
 
+def test_a_read_only_context_offers_no_changes(cluster, start_console, open_tab):
+    config = f'context = "shop"\n[contexts.shop]\nbootstrap-server = "{cluster.bootstrap}"\nread-only = true\n'
+    expect_no_changes_offered(open_tab(start_console(toml=config)))
+
+
 def test_behind_the_sub_path_of_a_proxy(cluster, new_topic, start_console, open_tab):
     admin = console.user_table("admin", "secret", "admin")
     port = kzlib.free_port()
