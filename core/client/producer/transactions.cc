@@ -34,7 +34,10 @@ Transactions::Transactions(KafkaClient& client, Config config)
 
 void Transactions::later(std::function<void()> fn) {
   // The first metadata and the end of the previous transaction take little time, so the pauses start short.
-  pause_ms_ = static_cast<int32_t>(std::min<int64_t>(config_.retry_backoff_ms, 2 * int64_t{pause_ms_} + 1));
+  constexpr int32_t kConcurrentTransactionsBackoffMs = 20;
+  const int32_t limit_ms =
+      last_error_ == ErrorCode::kConcurrentTransactions ? kConcurrentTransactionsBackoffMs : INT32_MAX / 2;
+  pause_ms_ = std::min({config_.retry_backoff_ms, limit_ms, 2 * pause_ms_ + 1});
   client_.executor().after(ms(pause_ms_), lifetime_.guard(std::move(fn)));
 }
 

@@ -124,7 +124,9 @@ def test_the_records_of_a_deployed_host(deployed):
         del server["pid"], server["drift"]
     assert without_new_keys(cluster.status(), stored["status"]) == stored["status"]
     plan = json.loads(cluster.deploy("plan", "-o", "json", check=2).stdout)
-    assert [[difference["key"] for difference in change["differences"]] for change in plan["changes"]] == [["binary"]] * 2, plan
+    assert [[difference["key"] for difference in change["differences"]] for change in plan["changes"]] == [
+        ["binary"]
+    ] * 2, plan
     assert_served(cluster.bootstrap, stored)
     cluster.deploy("rollback", "--yes", "--accept-outage")
     assert "  num.partitions=1 " in cluster.tool("configs", "--describe", "--all", "--broker", 1)

@@ -212,8 +212,9 @@ def test_many_topics_are_created_in_few_requests(start_dev, tmp_path):
     assert 0 < len(cluster.requests("create-topics")) <= 4
 
 
-def test_many_quotas_are_set_in_few_requests_and_an_error_names_its_entity(start_dev, tmp_path):
-    dev = start_dev()
+def test_many_quotas_are_set_in_few_requests_and_an_error_names_its_entity(kz, start_dev, tmp_path):
+    cluster = start_dev()
+    dev = types.SimpleNamespace(tool=lambda *args, **kw: kzlib.run(kz, *args, "-b", cluster.bootstrap_servers, **kw))
     quotas = [f"[[quotas]]\nuser = 'u{i:03}'\nconsumer_byte_rate = 1\nproducer_byte_rate = 2\n" for i in range(300)]
     wrong = [
         *quotas[:100],
@@ -221,7 +222,7 @@ def test_many_quotas_are_set_in_few_requests_and_an_error_names_its_entity(start
         *quotas[100:],
     ]
     assert "state.toml:404: quota of user wrong" in apply(dev, tmp_path, "".join(wrong), check=1).stderr
-    before = len(dev.requests("alter-client-quotas"))
+    before = len(cluster.requests("alter-client-quotas"))
     apply(dev, tmp_path, "".join(quotas))
-    assert len(dev.requests("alter-client-quotas")) == before + 4
+    assert len(cluster.requests("alter-client-quotas")) == before + 4
     assert tomllib.loads(export(dev))["quotas"] == tomllib.loads("".join(quotas))["quotas"]

@@ -263,6 +263,7 @@ TEST_CASE("a long scan fetches ahead, decodes partitions side by side, and fetch
         stored_bytes += log.batches.back().size();
       }
     }
+    f.brokers.cluster.topics[0].topic_id = {1, 1};  // without it, a pause repeats a batch
     f.fetch_batches_max = 2;
     int running = 0, most_running = 0, fetches_while_decoding = 0;
     ScanOptions options{.selection = {.topic = "t", .workers = 2}};
