@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <map>
 #include <optional>
 #include <set>
@@ -219,11 +220,21 @@ void load_log4j(const std::string& config_dir, const zk::SystemProperties& prope
   log.warnings.push_back(fmt::format("Ignoring the log4j configuration {}: {}", file, error_text(text.error())));
 }
 
+std::string default_log_directory(const std::string& bin_dir) {
+  std::error_code missing;
+  return std::filesystem::equivalent(bin_dir, "/usr/bin", missing) ? "/var/log/kz" : bin_dir + "/../logs";
+}
+
+std::string kafka_log_directory(const std::string& script) {
+  const std::string given = process_variable("LOG_DIR");
+  return given.empty() ? default_log_directory(storage::parent_directory(script)) : given;
+}
+
 void load_kafka_log4j(const std::string& script, const std::string& log_dir, LoggingServer server, ServerLog& log) {
   // The caller has already reported an error in the system properties.
   zk::SystemProperties properties = load_system_properties(Launcher::kKafkaServer).value_or(zk::SystemProperties());
   const std::string home = storage::parent_directory(script) + "/..";
-  properties.emplace("kafka.logs.dir", log_dir.empty() ? home + "/logs" : log_dir);
+  properties.emplace("kafka.logs.dir", log_dir.empty() ? kafka_log_directory(script) : log_dir);
   load_log4j(log_dir.empty() ? "" : home + "/config", properties, server, log);
 }
 

@@ -27,6 +27,11 @@ void load_log4j(const std::string& config_dir, const zk::SystemProperties& prope
 // is the value of ${kafka.logs.dir}; if it is empty, the script's default file is not read.
 void load_kafka_log4j(const std::string& script, const std::string& log_dir, LoggingServer server, ServerLog& log);
 
+// The directory for the log files of a script in `bin_dir`: ../logs, as for Apache's, but /var/log/kz for /usr/bin.
+std::string default_log_directory(const std::string& bin_dir);
+// The same for one of Kafka's scripts, unless $LOG_DIR is set.
+std::string kafka_log_directory(const std::string& script);
+
 // Reads config/tools-log4j.properties of a Kafka home, if it exists, into tool_log_settings(). `script` is the path by
 // which the tool was called. Only the levels apply, because a tool always logs to standard error.
 void load_tools_log4j(const std::string& script);

@@ -71,14 +71,6 @@ Fallible<StartArguments> parse(const std::vector<std::string>& args) {
   return out;
 }
 
-// The log directory of kafka-run-class.sh: $LOG_DIR, or ../logs relative to the script.
-std::string log_directory(const Invocation& invocation) {
-  if (std::string given = process_variable("LOG_DIR"); !given.empty()) return given;
-  const size_t slash = invocation.called_path.rfind('/');
-  const std::string bin = slash == std::string::npos ? "." : invocation.called_path.substr(0, slash);
-  return bin + "/../logs";
-}
-
 // Whether a foreground broker writes log files: only if it was started through the script name or LOG_DIR is set. A
 // daemon always writes them.
 bool writes_log_files(const Invocation& invocation) {
@@ -133,7 +125,7 @@ int start(const Invocation& invocation, const Parsed&) {
     const auto usable = server::check_node_storage(storage::posix_fs(), *setup->kraft);
     if (!usable) return cannot_start(usable.error().text());
   }
-  const std::string directory = log_directory(invocation);
+  const std::string directory = kafka_log_directory(invocation.called_path);
   const bool files = arguments->daemon || writes_log_files(invocation);
   const auto created = files ? create_log_directory(directory) : Status{};
   ServerLog logging{.broker_directory = files ? directory : ""};
@@ -212,7 +204,8 @@ const Command kKafkaServerStartCommand{
         "rolls them by size. ../config/log4j.properties, or the file that -Dlog4j.configuration in KAFKA_LOG4J_OPTS "
         "names, sets other levels, files and sizes. SIGTERM or SIGINT triggers a clean shutdown.\n\n"
         "-daemon must be the first argument. It runs the broker in the background and redirects its output to "
-        "$LOG_DIR/kafkaServer.out. LOG_DIR defaults to ../logs, relative to the command. --override sets a property "
+        "$LOG_DIR/kafkaServer.out. LOG_DIR defaults to ../logs, relative to the command, or /var/log/kz for /usr/bin. "
+        "--override sets a property "
         "and may be repeated. --version prints the version.\n\n"
         "KAFKA_* environment variables override the file, and --override overrides both. The variable name is KAFKA_ "
         "or KAFKA_CFG_ followed by the key in upper case, with _ for a dot, __ for an underscore and ___ for a dash: "

@@ -9,6 +9,7 @@
 #include <cstdio>
 #include <memory>
 
+#include "cmd/environment/log4j.h"
 #include "cmd/environment/system_properties.h"
 #include "core/text/escape.h"
 #include "core/text/text.h"
@@ -131,7 +132,7 @@ ZkScriptEnv zk_script_env(const Invocation& invocation) {
   env.bin_dir = bin_directory(invocation.called_path);
   if (!source_zk_env(env)) source_env_files(env);
   env.log_dir = env.variable("ZOO_LOG_DIR");
-  if (env.log_dir.empty()) env.log_dir = env.bin_dir + "/../logs";
+  if (env.log_dir.empty()) env.log_dir = default_log_directory(env.bin_dir);
 
   const std::string file = env.args.size() > 1 ? env.args[1] : "";
   if (!file.empty()) env.config_file = env.config_dir + "/" + file;

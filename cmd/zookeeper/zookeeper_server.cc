@@ -20,14 +20,8 @@
 namespace kz::cmd {
 namespace {
 
-// Like kafka-run-class.sh, uses $LOG_DIR, or ../logs relative to the script.
-std::string kafka_log_dir(const Invocation& invocation) {
-  const std::string dir = process_variable("LOG_DIR");
-  return dir.empty() ? storage::parent_directory(invocation.called_path) + "/../logs" : dir;
-}
-
 std::string out_file(const Invocation& invocation) {
-  const std::string dir = kafka_log_dir(invocation);
+  const std::string dir = kafka_log_directory(invocation.called_path);
   (void)create_log_directory(dir);  // errors surface on open
   return dir + "/zookeeper.out";
 }
@@ -56,7 +50,8 @@ int start_script(const Invocation& invocation, const Parsed&) {
   const std::vector<std::string> mistakes = note_zoo_mistakes(args[0], *config);
   ServerLog log;
   const bool as_script = background || !invocation.by_own_name();
-  load_kafka_log4j(invocation.called_path, as_script ? kafka_log_dir(invocation) : "", LoggingServer::kZooKeeper, log);
+  load_kafka_log4j(invocation.called_path, as_script ? kafka_log_directory(invocation.called_path) : "",
+                   LoggingServer::kZooKeeper, log);
   warn_of_jars(storage::parent_directory(invocation.called_path) + "/../libs", log.warnings);
   const auto run = [&](Daemon* daemon) {
     return run_zookeeper(args[0], std::move(*config), Launcher::kKafkaServer, process_variable, std::move(log), daemon);

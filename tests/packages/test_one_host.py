@@ -91,6 +91,15 @@ def test_scripts_have_man_pages_and_completions(package, host):
         assert host.sh("zsh -fc 'echo ${^fpath}/_kz(N)'").endswith("/_kz\n")
 
 
+def test_scripts_write_their_logs_below_var(host):
+    host.sh("echo broker.id=many > /tmp/wrong.properties")
+    for script in "kafka-server-start.sh", "/bin/kafka-server-start.sh", "kz zookeeper-server-start -daemon":
+        host.sh(f"{script} /tmp/wrong.properties || true")
+    host.sh("printf 'zookeeper.connect=localhost:1\\nlog.dirs=/tmp/data\\n' > /tmp/alone.properties")
+    host.sh("timeout -s KILL 2 kafka-server-start.sh /tmp/alone.properties || true")
+    host.sh("test -f /var/log/kz/server.log && test ! -e /usr/logs && rm -r /var/log/kz")
+
+
 def test_units_are_valid_and_hardened(host):
     verified = host.run("systemd-analyze", "verify", *(f"{unit}.service" for unit in UNITS))
     assert verified.stdout + verified.stderr == ""
