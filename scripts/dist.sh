@@ -31,6 +31,7 @@ scripts/third-party-notices.sh "$sysroot" > "$stage/docs/THIRD-PARTY-NOTICES"
 
 archive() {  # DIRECTORY NAME
   install -m 644 README.md CHANGELOG.md LICENSE NOTICE "$stage"/docs/* "$stage/$1"
+  packaging/remove-links.sh "$stage/$1"
   tar -C "$stage" --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" -cf "$stage/archive.tar" "$1"
   gzip -n < "$stage/archive.tar" > "$out/$2.tar.gz"
 }

@@ -5,6 +5,7 @@
 set -eu
 share=$2/usr/share
 
+"$(dirname "$0")/../remove-links.sh" "$share/doc/kz"
 gzip -n9 "$share"/man/man1/*.1
 ${KZ_EMULATOR:+"$KZ_EMULATOR"} "$2/usr/bin/kz" help --names | while read -r command aliases; do
   for alias in $aliases; do

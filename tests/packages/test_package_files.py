@@ -42,6 +42,15 @@ def test_deb_states_its_installed_size(dist, binary):
     assert binary.stat().st_size < kib * 1024 < 2 * binary.stat().st_size
 
 
+def test_the_documents_have_no_dead_links(dist, tmp_path):
+    kzlib.run("dpkg-deb", "--extract", dist.file("*.deb"), tmp_path, check=0)
+    kzlib.run("tar", "-C", tmp_path, "-xf", dist.file("kz-kafka-*"), "--wildcards", "*.md", check=0)
+    documents = list(tmp_path.rglob("*.md"))
+    assert len(documents) == 3
+    for text in (document.read_text() for document in documents):
+        assert "in kz's repository" in text and not re.findall(r"\]\((?!https?:|#).*", text)
+
+
 def test_an_upgrade_on_a_full_disk_keeps_an_edited_script(tmp_path):
     """dpkg runs prerm a second time if it fails, and then postinst."""
     script, query = tmp_path / "usr/bin/zkCli.sh", tmp_path / "dpkg-query"
