@@ -2,7 +2,8 @@
 # Installs the packages that a task needs with apt, and prints their names first. Needs root or sudo only if some are missing.
 # If the system has no apt, or its libraries, GCC, CMake or Node.js are too old, those come from conda: see conda-env.sh.
 # "arm64" adds what a cross build needs: the tools, and the packages that sysroot.sh unpacks. An arm64 host needs neither.
-# usage: packages.sh build|release|test|test-release|lint|site|interop|distance|apps|ui|clang|systemd|deploy|image|containers|kubernetes|arm64
+# With --missing, it only prints what the task lacks.
+# usage: packages.sh [--missing] build|release|test|test-release|lint|tidy|site|interop|distance|apps|ui|clang|systemd|deploy|image|containers|kubernetes|arm64
 set -eu
 cd "$(dirname "$0")/.."
 
@@ -22,6 +23,8 @@ interop="$test e2fsprogs jq default-jdk-headless"
 image="$release busybox-static netcat-openbsd ca-certificates tzdata"
 sysroot=
 
+only_print=
+if [ "${1:-}" = --missing ]; then only_print=yes && shift; fi
 task=${1:-}
 case $task in
   build) wanted=$build ;;
@@ -29,6 +32,7 @@ case $task in
   test) wanted=$test ;;
   test-release) wanted="$interop $release qemu-user" ;;
   lint) wanted="git clang-format-22 shellcheck" ;;
+  tidy) wanted="$build git doctest-dev clang-22 clang-tidy-22" ;;
   site) wanted="git" ;;
   interop) wanted=$interop ;;
   distance) wanted="$interop iptables libnetfilter-queue-dev" ;;
@@ -47,7 +51,7 @@ case $task in
       sysroot="$libraries libkeyutils-dev libjemalloc-dev libstdc++-12-dev doctest-dev bash busybox-static coreutils netcat-openbsd"
     fi
     ;;
-  *) echo "usage: packages.sh build|release|test|test-release|lint|site|interop|distance|apps|ui|clang|systemd|deploy|image|containers|kubernetes|arm64" >&2; exit 2 ;;
+  *) echo "usage: packages.sh build|release|test|test-release|lint|tidy|site|interop|distance|apps|ui|clang|systemd|deploy|image|containers|kubernetes|arm64" >&2; exit 2 ;;
 esac
 
 # Some programs are often installed without apt.
@@ -130,7 +134,22 @@ use_conda() {  # REASON
   exit 0
 }
 
-if ! command -v apt-get > /dev/null || ! command -v dpkg-query > /dev/null; then use_conda "This system has no apt"; fi
+has_apt() { command -v apt-get > /dev/null && command -v dpkg-query > /dev/null; }
+
+if [ -n "$only_print" ]; then
+  at_least 4.4 cmake --version || echo "Install CMake 4.4 or later."
+  at_least 26 node --version || echo "Install Node.js 26 or later."
+  if has_apt; then
+    resolve
+    [ -z "$missing$absent" ] || echo "Run: sudo apt-get update && sudo apt-get install$missing$absent"
+    [ -n "$clang" ] || at_least 16 g++ -dumpversion || echo "Install GCC 16 or Clang 22."
+  else
+    say "Install your system's equivalents of these Debian packages: $(with_versions "$wanted")"
+  fi
+  exit 0
+fi
+
+has_apt || use_conda "This system has no apt"
 resolve
 # The lists of a new system are empty, and those of others may name versions that the mirrors no longer have. If the lists have only
 # older versions of Boost, an update does not help. apt also offers the installed packages, even without lists.

@@ -1,11 +1,13 @@
 """Adds the kz binary and the licenses to the wheel, and derives the platform tag from the binary.
 
-KZ_BINARY names the binary, by default dist/kz. A relative path starts at the top of the repository.
+KZ_BINARY names the binary. A relative path starts at the top of the repository. The default is dist/kz if it exists,
+or else a binary that is built now.
 KZ_THIRD_PARTY_NOTICES optionally names a file with the licenses of the libraries in it."""
 
 import os
 import pathlib
 import struct
+import subprocess
 
 from hatchling.builders.hooks.plugin.interface import BuildHookInterface
 
@@ -29,10 +31,20 @@ def platform_tag(binary):
     return f"manylinux_2_17_{machine}.musllinux_1_1_{machine}"
 
 
+def find_or_build(repository: pathlib.Path) -> pathlib.Path:
+    if (release := repository / "dist/kz").is_file():
+        return release
+    if subprocess.run([repository / "scripts/build.sh", "optimized", "kz"], stdin=subprocess.DEVNULL).returncode == 0:
+        return repository / "build/optimized/kz"
+    # pip has deleted its clone when the user reads this, so the remedy cannot be one of its scripts.
+    missing = subprocess.run([repository / "scripts/packages.sh", "--missing", "build"], capture_output=True, text=True)
+    raise SystemExit(f"Cannot build kz.\n{missing.stdout}To skip the build, set KZ_BINARY to the path of a kz binary.")
+
+
 class BinaryHook(BuildHookInterface):
     def initialize(self, version, build_data):
         repository = pathlib.Path(self.root).resolve().parents[1]
-        binary = repository / (os.environ.get("KZ_BINARY") or "dist/kz")
+        binary = repository / (os.environ.get("KZ_BINARY") or find_or_build(repository))
         if not binary.is_file():
             raise SystemExit(
                 f"{binary} does not exist. Run `make release` in {repository}, or set KZ_BINARY to the path of a kz "
