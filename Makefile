@@ -15,7 +15,7 @@ SUITES ?= lint site test test-long test-sim test-distance test-ui interop test-a
 
 .DEFAULT_GOAL := build
 .NOTPARALLEL:
-.PHONY: build install uninstall release demo run test test-long test-all test-status test-sim test-ui interop test-apps lint tidy sanitize asan tsan \
+.PHONY: build install uninstall release demo run test test-long test-all test-status test-sim test-ui interop test-apps lint tidy tidy-new sanitize asan tsan \
         test-release test-packages test-builds test-deploy image test-images test-kubernetes unit sim sim-coverage model soak soak-overload soak-short \
         test-arm64 test-distance repeat-dev fuzz fuzz-minimize fuzz-short bench golden docs site fmt clean help help-all dev
 
@@ -75,8 +75,11 @@ repeat-dev: packages-interop dev ## Repeat the consumer tests of `kz dev` beside
 	@tests/tools/peers.sh
 	@KZ="$$PWD/build/dev/kz" tests/tools/repeat-dev.sh
 
-tidy: packages-clang ## Run clang-tidy
+tidy: packages-tidy ## Run clang-tidy on the whole product
 	@scripts/tidy.sh
+
+tidy-new: packages-tidy ## Run clang-tidy on the files that were added after 0.5.0, tests included
+	@scripts/tidy.sh --new
 
 sanitize: asan tsan ## Run tests under ASan and UBSan (make asan), and under TSan (make tsan)
 

@@ -77,9 +77,13 @@ case ${1:?which suite?} in
     pytest_parallel build/dev/kz "${@:2}"
     ;;
   lint)
-    step "clang-format, ruff and shellcheck"
+    step "clang-format and ruff"
     git ls-files '*.h' '*.cc' | xargs clang-format-22 --dry-run -Werror
     scripts/ruff.sh check
+    step "mypy, for the new Python sources"
+    scripts/new-files.sh '*.py' ':!:tests/*' ':!:*/test_*.py' > build/new-python-files
+    xargs -r -d '\n' -a build/new-python-files scripts/python.sh --env lint -m mypy --strict --follow-imports=silent --cache-dir=build/mypy
+    step shellcheck
     shellcheck scripts/*.sh examples/*/*.sh .ci/* tests/tools/distance.sh
     git ls-files packaging/image/rootfs | grep -v /etc/kz-image | xargs shellcheck
     shellcheck packaging/helm/kz/files/*.sh

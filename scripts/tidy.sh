@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Runs clang-tidy on the given files or folders, by default on the whole product. .clang-tidy lists the checks.
+# With --new, it checks the files of new-files.sh, tests included, and reports nothing in older ones.
 # Each folder is checked as one unit, because most of the time goes into library headers. Clean units are cached by their content.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -7,19 +8,28 @@ export CACHE=${XDG_CACHE_HOME:-$HOME/.cache}/kz-tidy
 mkdir -p "$CACHE" build/tidy
 
 check() {  # FILE_OR_FOLDER
-  local flags=(-std=c++23 -I. -DSPDLOG_FMT_EXTERNAL -DSPDLOG_COMPILED_LIB '-DKZ_VERSION=""' '-DKZ_BUILT_ON=""' -Wno-deprecated-declarations)
+  local flags=(-std=c++23 -I. -DSPDLOG_FMT_EXTERNAL -DSPDLOG_COMPILED_LIB '-DKZ_VERSION=""' '-DKZ_BUILT_ON=""'
+    '-DKZ_SOURCE_DIR=""' -Wno-deprecated-declarations)
   local unit=$1 key
   if [ -d "$1" ]; then
     unit=build/tidy/${1//\//_}.cc
     printf '#include "%s"\n' "$1"/*.cc > "$unit"
   fi
-  key=$({ cat .clang-tidy; clang++-22 "${flags[@]}" -E -P "$unit"; } | sha256sum | cut -c1-40)
+  key=$({ cat .clang-tidy; echo "${FILTER:-}"; clang++-22 "${flags[@]}" -E -P "$unit"; } | sha256sum | cut -c1-40)
   [ ! -e "$CACHE/$key" ] || return 0
-  clang-tidy-22 --quiet --config-file=.clang-tidy "$unit" -- "${flags[@]}" 2> /dev/null && touch "$CACHE/$key"
+  clang-tidy-22 --quiet --config-file=.clang-tidy ${FILTER:+"--header-filter=$FILTER"} "$unit" -- "${flags[@]}" 2> /dev/null && touch "$CACHE/$key"
 }
 export -f check
 
 units=("$@")
+if [ "${1:-}" = --new ]; then
+  files=$(scripts/new-files.sh '*.cc' '*.h')
+  FILTER="(^|/)($(paste -sd '|' <<< "$files"))\$"
+  export FILTER
+  rm -f build/tidy/new_*.cc
+  while read -r file; do echo "#include \"$file\"" >> "build/tidy/new_${file%%/*}.cc"; done <<< "$files"
+  units=(build/tidy/new_*.cc)
+fi
 ((${#units[@]})) || mapfile -t units < <(find core net storage cmd -name '*.cc' -printf '%h\n' | sort -u)
 # shellcheck disable=SC2016
 printf '%s\0' "${units[@]}" | xargs -0 -P "${JOBS:-$(scripts/jobs.sh)}" -n 1 bash -c 'check "$1"' _

@@ -27,6 +27,8 @@ jobs:
     steps:
       - run: apt-get update -qq && apt-get install -y -qq git make ca-certificates
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # for scripts/new-files.sh
       - uses: ./.github/actions/tools
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/cache@v4

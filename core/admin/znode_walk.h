@@ -19,8 +19,8 @@ class ZnodeWalk {
   static constexpr size_t kAheadMax = 20'000;
 
   // `ahead` limits the listings of one read_ahead(). With 1, a znode is listed only after all earlier ones were taken.
-  ZnodeWalk(std::string root, bool watch, size_t ahead = kAheadMax)
-      : watch_(watch), ahead_(std::max<size_t>(ahead, 1)), unlisted_(1, std::move(root)) {}
+  ZnodeWalk(const std::string& root, bool watch, size_t ahead = kAheadMax)
+      : watch_(watch), ahead_(std::max<size_t>(ahead, 1)), unlisted_(1, root) {}
 
   bool done() const { return unlisted_.empty(); }
   // Whether take() may be called. Otherwise call read_ahead() first. Requires !done().

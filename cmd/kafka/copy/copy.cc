@@ -147,7 +147,7 @@ class Copier {
     admin::AdminResult<admin::ScannedRecords> next;
     for (auto commit_at = std::chrono::steady_clock::now() + kCopyTransactionTime;;) {
       if (!next) KZ_RETURN_IF_ERROR(writer_.commit(positions_));
-      KZ_TRY(const admin::ScannedRecords current, std::move(next));
+      KZ_TRY(const admin::ScannedRecords current, std::exchange(next, {}));
       const admin::ScanProgress progress = scan->progress();
       const admin::OffsetsByPartition positions = scan->cursor().offsets;
       if (const int64_t count = progress.offsets_expired - std::exchange(expired, progress.offsets_expired); count > 0)

@@ -8,11 +8,12 @@
 namespace kz::admin {
 namespace {
 
-client::PartitionInfo judged_partition(BrokerId leader, std::vector<BrokerId> replicas, std::vector<BrokerId> isr) {
+client::PartitionInfo judged_partition(BrokerId leader, const std::vector<BrokerId>& replicas,
+                                       const std::vector<BrokerId>& isr) {
   client::PartitionInfo p;
   p.leader = leader;
-  p.replicas = std::move(replicas);
-  p.isr = std::move(isr);
+  p.replicas = replicas;
+  p.isr = isr;
   return p;
 }
 
