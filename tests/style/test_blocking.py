@@ -20,6 +20,7 @@ FILE_ACCESS = re.compile(
 # These call assert_may_block() themselves.
 CHECK = re.compile(r"\b(?:assert_may_block|Krb5Session::open|retry_open)\(")
 EXCEPTIONS = {
+    ("cmd/environment/log4j.cc", "filesystem::equivalent("): "at startup",
     ("cmd/environment/system_properties.cc", "getpwuid("): "at startup",
     ("cmd/server/common/zookeeper_environment.cc", "getpwuid("): "only in ZooKeeper, whose reactor has no such rule",
     ("cmd/server/kafka/session_watchdog.cc", "::open("): "/dev/null, in a process of its own",

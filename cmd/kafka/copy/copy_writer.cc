@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <chrono>
 #include <ranges>
 #include <thread>
 
@@ -12,6 +11,7 @@
 #include "cmd/process/wall_clock.h"
 #include "core/admin/browse/record_scan.h"
 #include "core/admin/browse/topic_offsets.h"
+#include "core/base/backoff.h"
 #include "core/text/number.h"
 
 namespace kz::cmd {
@@ -19,7 +19,7 @@ namespace {
 
 constexpr size_t kCopyRunsPerRecord = 5000;
 constexpr size_t kCopyRequestBytesMax = size_t{64} << 20;  // the topic's max.message.bytes should decide
-constexpr std::chrono::milliseconds kCopyStatePollMax(100);
+constexpr ExponentialBackoff kCopyStatePolls{ms(1), ms(100)};
 constexpr int kCopyStatePollsBeforeHint = 25;
 
 std::unexpected<ToolError> copy_write_error(const std::string& exception_and_message, ToolError error) {
@@ -100,7 +100,7 @@ Done CopyWriter::read_state(const std::string& prefix, const Visit& visit) {
     if (stable.at(0) >= end.at(0)) break;
     if (end_signal() != 0) return std::unexpected(message_only_error("interrupted"));
     if (polls == kCopyStatePollsBeforeHint) hint("waiting for the transaction of another copy to end or to expire");
-    std::this_thread::sleep_for(std::min(std::chrono::milliseconds(1 << std::min(polls, 7)), kCopyStatePollMax));
+    std::this_thread::sleep_for(kCopyStatePolls.delay(polls));
   }
 
   admin::ScanOptions options{.selection = {.topic = kCopyStateTopic, .partitions = {0}}};

@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "core/base/backoff.h"
 #include "core/client/find_coordinator.h"
 #include "core/kafka/message/add_partitions_to_txn.h"
 #include "core/kafka/message/end_txn.h"
@@ -36,9 +37,9 @@ void Transactions::later(std::function<void()> fn) {
   // The first metadata and the end of the previous transaction take little time, so the pauses start short.
   constexpr int32_t kConcurrentTransactionsBackoffMs = 20;
   const int32_t limit_ms =
-      last_error_ == ErrorCode::kConcurrentTransactions ? kConcurrentTransactionsBackoffMs : INT32_MAX / 2;
-  pause_ms_ = std::min({config_.retry_backoff_ms, limit_ms, 2 * pause_ms_ + 1});
-  client_.executor().after(ms(pause_ms_), lifetime_.guard(std::move(fn)));
+      last_error_ == ErrorCode::kConcurrentTransactions ? kConcurrentTransactionsBackoffMs : INT32_MAX;
+  pause_ = ExponentialBackoff{ms(1), ms(std::min(config_.retry_backoff_ms, limit_ms))}.next(pause_);
+  client_.executor().after(pause_, lifetime_.guard(std::move(fn)));
 }
 
 void Transactions::with_coordinator(std::function<void(BrokerId)> fn) {
@@ -77,7 +78,7 @@ void Transactions::send_to_coordinator(Req request, std::function<ErrorCode(cons
           const ErrorCode error = response ? error_of(*response) : ErrorCode::kNetworkException;
           last_error_ = error;
           if (needs_coordinator_lookup(error)) coordinator_ = -1;
-          if (error == ErrorCode::kNone) pause_ms_ = 0;
+          if (error == ErrorCode::kNone) pause_ = {};
           if (!is_retriable_txn_error(error)) return done(error, response ? &*response : nullptr);
           later([this, request, error_of, done] { send_to_coordinator<Req, Resp>(request, error_of, done); });
         }));

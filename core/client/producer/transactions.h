@@ -52,7 +52,7 @@ class Transactions {
   log::Logger log_;
   BrokerId coordinator_ = -1;
   kafka::ErrorCode last_error_ = kafka::ErrorCode::kNone;
-  int32_t pause_ms_ = 0;  // before the last retry since a success
+  Duration pause_{};  // before the last retry since a success
   int64_t producer_id_ = -1;
   int16_t epoch_ = -1;
   std::set<TopicPartition> to_add_, adding_, included_;

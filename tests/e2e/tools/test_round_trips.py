@@ -154,7 +154,7 @@ def test_znodes_are_imported_exported_and_measured_together(far):
     paths = [".", *(name + leaf for name in NAMES for leaf in ("", "/leaf"))]
     nodes = [{"path": path, "data": None, "acl": acl} for path in paths]
     shell = "zk-cli", "-server", far.far_zookeeper
-    far.quickly(*shell, "import", "/imported", input="\n".join(map(json.dumps, nodes)))
+    far.quickly(*shell, input="\n".join(["addauth digest alice:secret", "import /imported", *map(json.dumps, nodes)]))
     assert list(map(json.loads, far.quickly(*shell, "export", "/imported").stdout.splitlines())) == nodes
     assert json.loads(far.quickly(*shell, "du", "/imported", "-o", "json").stdout)[0]["znodes"] == len(nodes)
 
