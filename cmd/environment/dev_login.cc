@@ -73,6 +73,13 @@ std::map<std::string, std::string> find_dev_login(const std::string& bootstrap_s
   return to_map(parse_properties({text, static_cast<size_t>(size)}).value_or(std::vector<Property>()));
 }
 
+void add_dev_login(const std::string& bootstrap_servers, std::map<std::string, std::string>& properties) {
+  if (properties.contains("security.protocol")) return;
+  auto login = find_dev_login(bootstrap_servers);
+  login.erase("bootstrap.servers");
+  properties.merge(login);
+}
+
 std::string find_dev_brokers(const std::string& address) {
   return find_dev_login(address).try_emplace("bootstrap.servers", address).first->second;
 }

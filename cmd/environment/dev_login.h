@@ -24,6 +24,8 @@ class DevLoginServer {
 
 // Returns the client properties for these brokers. Empty unless all belong to a `kz dev` of this user that offers any.
 std::map<std::string, std::string> find_dev_login(const std::string& bootstrap_servers);
+// Adds them to a client's properties, unless those already choose a protocol.
+void add_dev_login(const std::string& bootstrap_servers, std::map<std::string, std::string>& properties);
 // Returns the running brokers of the `kz dev` that has a broker at `address`, or else `address`.
 std::string find_dev_brokers(const std::string& address);
 

@@ -122,13 +122,8 @@ std::optional<UsageError> misplaced_watch(const Command& command, const Parsed& 
                     "java.lang.IllegalArgumentException"};
 }
 
-// Logs in to the brokers of `kz dev --secure`, unless the user has configured the client.
-void add_dev_login(const Parsed& parsed, std::map<std::string, std::string>& client_defaults) {
-  const bool has_file = parsed.has("command-config") || parsed.has("producer.config") || parsed.has("consumer.config");
-  if (has_file || client_defaults.contains("security.protocol")) return;
-  auto login = find_dev_login(parsed.get("bootstrap-server"));
-  login.erase("bootstrap.servers");
-  client_defaults.merge(login);
+bool has_client_file(const Parsed& parsed) {
+  return parsed.has("command-config") || parsed.has("producer.config") || parsed.has("consumer.config");
 }
 
 }  // namespace
@@ -194,7 +189,8 @@ int run_command(const Invocation& typed) {
   }
   if (const auto error = misplaced_watch(command, outcome.parsed)) return report_usage_error(invocation, *error);
   auto client_defaults = outcome.uses_context ? *configured : std::map<std::string, std::string>();
-  if (own_name && connects(command)) add_dev_login(outcome.parsed, client_defaults);
+  if (own_name && connects(command) && !has_client_file(outcome.parsed))
+    add_dev_login(outcome.parsed.get("bootstrap-server"), client_defaults);
   set_client_defaults(client_defaults);
   if (outcome.uses_context && context_has_address) invocation.context = current_context();
   if (connects(command)) {

@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <deque>
+#include <functional>
 #include <set>
 
 #include "cmd/cli/command_line.h"
@@ -294,7 +295,9 @@ std::expected<int, ToolError> copy_topic(Tool& tool, const Parsed& selection, co
   KZ_TRY(ContentDecoder decoder, ContentDecoder::open(tool, plan.topics, plan.content, false));
   KZ_TRY(DestinationCluster cluster, open_destination(options).transform_error(at_destination));
   KZ_TRY(const CopiedTopic destination,
-         prepare_destination(*cluster.session, options, source, options.words()[1]).transform_error(at_destination));
+         prepare_destination(*cluster.session, options, source, options.words()[1])
+             .transform_error(std::bind_front(with_peer_problem, std::ref(*cluster.session)))
+             .transform_error(at_destination));
   const bool crosses = destination.cluster_id != source.cluster_id;
   std::optional<CopySchemaCheck> schemas;
   if (crosses && !options.has("ignore-schemas")) {

@@ -7,6 +7,7 @@
 
 #include "cmd/cli/command_target.h"
 #include "cmd/cli/config_toml.h"
+#include "cmd/environment/dev_login.h"
 #include "cmd/kafka/copy/copy_state.h"
 #include "cmd/kafka_client/plain_error.h"
 #include "core/admin/browse/topic_offsets.h"
@@ -114,8 +115,16 @@ ToolError at_destination(ToolError error) {
   return message_only_error("at the destination: " + plain_error(error), error.hint);
 }
 
+ToolError with_peer_problem(AdminSession& session, ToolError error) {
+  const PeerProblem problem = session.peer_problem();
+  if (problem.rejection) return message_only_error(problem.rejection->message, problem.rejection->remedy);
+  const bool explains = !problem.hint.empty() && error.is_caused_by(admin::AdminErrc::kTimeout);
+  return explains ? message_only_error(problem.hint) : error;
+}
+
 std::expected<DestinationCluster, ToolError> open_destination(const Parsed& options) {
   CommandWords target = hint_target().words;
+  std::optional<std::map<std::string, std::string>> defaults;
   std::string servers = options.get("bootstrap-server"), file = options.get("command-config");
   if (options.has("to-context")) {
     const auto contexts = configured_contexts(is_client_property);
@@ -126,16 +135,20 @@ std::expected<DestinationCluster, ToolError> open_destination(const Parsed& opti
           fmt::format("{} has no context '{}' with a bootstrap-server", config_path(), options.get("to-context")),
           "`kz context list` shows the contexts");
     }
-    set_client_defaults(found->values);
+    defaults = found->values;
     target = {"--context", found->name};
     servers = found->values.at("bootstrap-server");
     file = found->values.contains("command-config") ? found->values.at("command-config") : "";
   } else if (options.has("to-bootstrap-server")) {
-    set_client_defaults({});
+    defaults.emplace();
     servers = options.get("to-bootstrap-server");
     file = options.get("to-command-config");
     target = {"-b", servers};
     if (!file.empty()) target.insert(target.end(), {"--command-config", file});
+  }
+  if (defaults) {
+    if (file.empty()) add_dev_login(servers, *defaults);
+    set_client_defaults(*defaults);
   }
   DestinationCluster cluster{target};  // takes the default properties, so it must not be created earlier
   const HintTarget source = std::exchange(hint_target(), {target, servers, ""});

@@ -27,6 +27,9 @@ struct DestinationCluster {
   ClientConfig producer{ClientKind::kProducer};
 };
 
+// Replaces a timeout with its cause, such as a listener that requires a login.
+ToolError with_peer_problem(AdminSession& session, ToolError error);
+
 // Replaces the process's default client properties, so that the source's credentials do not reach another cluster.
 std::expected<DestinationCluster, ToolError> open_destination(const Parsed& options);
 

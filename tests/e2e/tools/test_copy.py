@@ -217,6 +217,20 @@ def test_a_stall_at_the_destination_does_not_suggest_the_source(kz, source):
     assert nowhere in refused and source.bootstrap_servers not in refused
 
 
+def test_a_secure_kz_dev_is_a_destination_without_a_client_file(kz, source, tmp_path):
+    source.run("produce", "t", input="a\n")
+    target = kzlib.Dev(kz, tmp_path, ["--secure"])
+    target.start()
+    try:
+        copy = command(kz, source, None, "--to-bootstrap-server", target.bootstrap)
+        (tmp_path / "empty").touch()
+        refused = kzlib.run(*copy, "--to-command-config", tmp_path / "empty", check=1).stderr
+        assert "at the destination" in refused and "security.protocol" in refused
+        assert "Copied 1 record" in kzlib.run(*copy, check=0).stdout
+    finally:
+        target.stop()
+
+
 def test_each_cluster_has_its_own_security(kz, source, tmp_path):
     authority, stores = secured.stores(tmp_path / "certs", "pem")
     port = kzlib.free_port()
