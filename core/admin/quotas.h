@@ -13,6 +13,7 @@ namespace kz::admin {
 struct QuotaEntityPart {
   std::string type;                 // "user", "client-id" or "ip"
   std::optional<std::string> name;  // nullopt: the default entity of this type
+  bool operator==(const QuotaEntityPart&) const = default;
 };
 // What a quota applies to: a user, a client id, an IP address, or a user together with a client id.
 using QuotaEntity = std::vector<QuotaEntityPart>;

@@ -212,7 +212,10 @@ class StateApplier {
       std::optional<size_t> failed;
       for (size_t i = 0; i < results.size(); ++i) {
         const auto is_named = [&](const auto& quota) { return results[i].error().message.contains(quota.first); };
-        if (!results[i] && (!failed || std::ranges::any_of(requests[i].set, is_named))) failed = i;
+        if (results[i]) continue;
+        if (!failed ||
+            (requests[i].entity == requests[*failed].entity && std::ranges::any_of(requests[i].set, is_named)))
+          failed = i;
       }
       if (failed) return rejected(changes[*failed], results[*failed].error());
     }

@@ -219,7 +219,8 @@ def test_many_quotas_are_set_in_few_requests_and_an_error_names_its_entity(kz, s
     wrong = [
         *quotas[:100],
         "[[quotas]]\nuser = 'wrong'\nconsumer_byte_rate = 1\nproducer_byte_rate = 0.5\n",
-        *quotas[100:],
+        *quotas[100:200],
+        "[[quotas]]\nuser = 'zlater'\nproducer_byte_rate = 0.5\n",
     ]
     assert "state.toml:404: quota of user wrong" in apply(dev, tmp_path, "".join(wrong), check=1).stderr
     before = len(cluster.requests("alter-client-quotas"))
