@@ -162,7 +162,9 @@ std::shared_ptr<PartitionFetcher::Round> PartitionFetcher::send(std::vector<Fetc
                          .partition_max_bytes = target.max_bytes});
   }
 
-  const int64_t timeout_ms = std::min<int64_t>(kafka_client.config().request_timeout_ms, client_.api_timeout() / ms(1));
+  const int64_t timeout_ms =
+      std::min<int64_t>(kafka_client.config().request_timeout_ms, client_.api_timeout() / ms(1)) +
+      (replica_ ? replica_->max_wait_ms : 0);
   for (auto& [broker, fetch] : fetches) {
     kafka::FetchRequest& request = fetch.request;
     request.replica_id = replica_ ? kDebuggingConsumer : -1;
@@ -176,7 +178,8 @@ std::shared_ptr<PartitionFetcher::Round> PartitionFetcher::send(std::vector<Fetc
       pending.took = executor.now().mono - round->sent;
       if (pending.on_response) pending.on_response(true);
     };
-    std::move(fetch).send(kafka_client, broker, static_cast<int32_t>(timeout_ms), std::move(store));
+    std::move(fetch).send(kafka_client, broker, static_cast<int32_t>(std::min<int64_t>(timeout_ms, INT32_MAX)),
+                          std::move(store));
   }
   return round;
 }
@@ -223,6 +226,7 @@ Task<AdminResult<std::vector<FetchOutcome>>> PartitionFetcher::receive(std::shar
       const auto wait = kafka_client.begin_wait("records from " + request.partitions.begin()->first.text());
       const auto gave_up = std::make_shared<std::optional<client::Stall>>();
       wait->node = entry.first;
+      if (replica_) wait->since = wait->since + ms(replica_->max_wait_ms);  // the broker is asked to wait
       wait->give_up = [gave_up, &kafka_client, broker = entry.first](const client::Stall& stall) {
         *gave_up = stall;
         kafka_client.connections().disconnect(broker);

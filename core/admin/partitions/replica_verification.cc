@@ -39,11 +39,12 @@ Task<std::string> fetch_replicas(Client& client, const VerifyRoundOptions& optio
     targets.push_back({tp, options.state.partitions.at(tp).next, options.fetch_bytes});
     fetched[tp][broker];  // a replica without a response is treated as empty
   }
+  if (!client.brokers().contains(broker)) co_return "it is not registered";
   PartitionFetcher fetcher(client, std::move(topics), false);
   fetcher.use_replica(broker, options.max_wait_ms);
   const client::Wait wait{"records", client.now().mono, broker};
   // A single lost connection is no outage.
-  for (int attempt = 0; attempt < 2 && client.brokers().contains(broker); ++attempt) {
+  for (int attempt = 0; attempt < 2; ++attempt) {
     const auto outcomes = co_await fetcher.fetch(targets, SIZE_MAX);
     if (!outcomes) co_return outcomes.error().message;
     if (outcomes->front().error == kafka::ErrorCode::kNetworkException) continue;

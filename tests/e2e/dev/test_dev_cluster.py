@@ -101,7 +101,19 @@ def test_replica_verification_continues_without_a_broker(three, tmp_path):
     )  # fmt: skip
     try:
         kzlib.wait_for("reports", lambda: p.output().count("max lag is") > 2)
-        assert p.output().count("broker 2 does not respond") == 1
+        assert p.output().count("broker 2 does not respond: it is not registered") == 1
+    finally:
+        p.kill()
+
+
+@pytest.mark.slow
+def test_replica_verification_takes_no_long_poll_for_a_stall(three, tmp_path):
+    three.tool("topics", "--create", "--topic", "t", check=0)
+    options = "--broker-list", three.bootstrap, "--report-interval-ms", 100, "--max-wait-ms", 5000
+    p = kzlib.Process([three.kz, "replica-verification", *options], tmp_path / "verified")
+    try:
+        kzlib.wait_for("a report", lambda: "max lag is" in p.output())
+        assert "waiting for records" not in p.output()
     finally:
         p.kill()
 
