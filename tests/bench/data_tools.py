@@ -272,8 +272,8 @@ class ToolBench:
             is_endless=True,
         )
 
-    def copy(self) -> Contest:
-        count, words = self.amount("json")
+    def copy(self, factor: float = 1) -> Contest:
+        count, words = self.amount("json", factor)
         topic = self.topic("json", count, 1, "none")
         pipe = f"{KCAT_CONSUME} -b {self.near} -t {topic} -K '|' | kcat -P -b {self.near} -t target -K '|'"
         return Contest(
@@ -369,6 +369,7 @@ ROWS: dict[str, tuple[str, float | None, str, Callable[[ToolBench], Contest]]] =
     "zk-import-far": ("elapsed", None, FAR, lambda b: b.znode_subtree("import")),
     "zk-du-far": ("elapsed", None, FAR, lambda b: b.znode_subtree("du")),
     "copy": ("cpu", 0.5, "", ToolBench.copy),
+    "copy-throughput": ("elapsed", 0.5, "", lambda b: b.copy(5)),
     "mirror-memory": ("memory", 1.5, "zstd", ToolBench.mirror),
     "dump-log": ("cpu", 0.03, "", ToolBench.dump_log),
     "apply-unchanged": ("elapsed", None, "", ToolBench.apply_unchanged),
