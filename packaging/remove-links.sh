@@ -2,6 +2,7 @@
 # Packages and archives have README.md and CHANGELOG.md without the manual, so this replaces their relative links with the text.
 # usage: remove-links.sh DIRECTORY
 set -eu
+# shellcheck disable=SC2016
 sed -i -z -E '
   s/\n\n!\[[^]]*\]\([^)]*\)//g
   s/\n\nEnglish \| [^\n]*//
