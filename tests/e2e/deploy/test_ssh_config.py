@@ -20,8 +20,9 @@ Host *
 def test_the_effective_configuration_runs_a_plain_command(kz, tmp_path):
     config, effective, ssh = tmp_path / "ssh_config", tmp_path / "effective", tmp_path / "ssh"
     config.write_text(SSH_CONFIG)
-    # With -G, ssh prints its configuration instead of connecting.
-    ssh.write_text(f'#!/bin/sh\nexec {kzlib.require("ssh")} -G "$@" > {shlex.quote(str(effective))}\n')
+    # With -G, ssh prints its configuration instead of connecting. The shell keeps kz's pipe open until then, because
+    # kz kills a connection that has closed.
+    ssh.write_text(f'#!/bin/sh\n({kzlib.require("ssh")} -G "$@" > {shlex.quote(str(effective))})\nexit\n')
     ssh.chmod(0o755)
     (tmp_path / "cluster.toml").write_text(
         f'name = "test"\n[ssh]\noptions = ["-F", "{config}"]\n[kafka]\n"offsets.topic.replication.factor" = 1\n'

@@ -114,12 +114,22 @@ def records(bootstrap: str, topic: str, partition: int, isolation: str) -> list[
     return found
 
 
+def describe_topics(client: admin.AdminClient) -> list:
+    """librdkafka fails a request that it sends on the bootstrap connection, which the first metadata closes."""
+    while True:
+        try:
+            return results(client.describe_topics(confluent_kafka.TopicCollection(list(TOPICS))))
+        except confluent_kafka.KafkaException as error:
+            if error.args[0].name() != "_DESTROY_BROKER":
+                raise
+
+
 def read_kafka(bootstrap: str) -> dict[str, list[str]]:
     """Returns all that fill_kafka() has stored, as lines of text by subject."""
     client = admin.AdminClient({"bootstrap.servers": bootstrap})
     metadata = client.list_topics(timeout=kzlib.LIMIT)
     found = {"cluster": [metadata.cluster_id, *sorted(metadata.topics)]}
-    for topic in results(client.describe_topics(confluent_kafka.TopicCollection(list(TOPICS)))):
+    for topic in describe_topics(client):
         (config,) = results(client.describe_configs([admin.ConfigResource("topic", topic.name)]))
         own = [entry for entry in config.values() if entry.source == admin.ConfigSource.DYNAMIC_TOPIC_CONFIG.value]
         found[topic.name] = [str(topic.topic_id), *sorted(f"{entry.name}={entry.value}" for entry in own)]
