@@ -49,7 +49,9 @@ def peak_memory(dev, commands, output):
         try:
             kzlib.wait_for(f"the complete output of {command}", lambda: end in "\n" + output.read_text())
             with open(f"/proc/{tool.pid}/status") as status:
-                peak_kb[command] = int(re.search(r"VmHWM:\s+(\d+)", status.read())[1])
+                sizes = dict(re.findall(r"(\w+):\s+(\d+) kB", status.read()))
+            # The mapped pages of the executable vary by several MB with the state of the page cache.
+            peak_kb[command] = int(sizes["VmHWM"]) - int(sizes["RssFile"])
         finally:
             tool.kill()
             tool.wait()
