@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 4.4)
-project(kz VERSION 0.5.0 DESCRIPTION "ZooKeeper and Kafka servers and tools in one binary" LANGUAGES CXX)
+project(kz VERSION 0.6.0 DESCRIPTION "ZooKeeper and Kafka servers and tools in one binary" LANGUAGES CXX)
 
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16 OR
    CMAKE_CXX_COMPILER_ID STREQUAL Clang AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 22)
