@@ -127,7 +127,8 @@ case ${1:?which suite?} in
     build tsan kz kz_test_{base,text,bytes,net,storage,server}
     export TSAN_OPTIONS="suppressions=$PWD/tests/tools/tsan.supp exitcode=66 halt_on_error=1"
     run_ctest tsan --timeout 900 -R 'unit_(base|text|bytes|net|storage|server)(_slow)?$'
-    KZ_SANITIZER=tsan pytest_parallel build/tsan/kz tests/e2e/*/test_{kcat,robustness,faults_under_load,blocked_disk}.py
+    KZ_SANITIZER=tsan pytest_parallel build/tsan/kz tests/e2e/*/test_{kcat,robustness,faults_under_load,blocked_disk,slow_log,missing_files}.py \
+      tests/e2e/*/test_{long_reads,consume_interruptions,mirror_maker,ui_records}.py -m 'not jvm'
     ;;
   release)
     step The static binary
