@@ -21,7 +21,8 @@ maven() {
   mkdir -p "$dir"
   echo "$pom" > "$dir/pom.xml"
   echo "fetching ${dir##*/}"
-  mvn -q -B -f "$dir/pom.xml" dependency:copy-dependencies -DoutputDirectory=libs -DexcludeArtifactIds="${exclude:-none}" \
+  # A run is too short for the optimizing compiler to pay off.
+  MAVEN_OPTS="-XX:TieredStopAtLevel=1 ${MAVEN_OPTS:-}" mvn -q -B -f "$dir/pom.xml" dependency:copy-dependencies -DoutputDirectory=libs -DexcludeArtifactIds="${exclude:-none}" \
     > "$dir/mvn.log" 2>&1 || { tail -5 "$dir/mvn.log" >&2; exit 1; }
   touch "$dir/.complete"
 }
