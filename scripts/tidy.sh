@@ -10,14 +10,17 @@ mkdir -p "$CACHE" build/tidy
 check() {  # FILE_OR_FOLDER
   local flags=(-std=c++23 -I. -DSPDLOG_FMT_EXTERNAL -DSPDLOG_COMPILED_LIB '-DKZ_VERSION=""' '-DKZ_BUILT_ON=""'
     '-DKZ_SOURCE_DIR=""' -Wno-deprecated-declarations)
-  local unit=$1 key
+  local unit=$1 key errors
   if [ -d "$1" ]; then
     unit=build/tidy/${1//\//_}.cc
     printf '#include "%s"\n' "$1"/*.cc > "$unit"
   fi
-  key=$({ cat .clang-tidy; echo "${FILTER:-}"; clang++-22 "${flags[@]}" -E -P "$unit"; } | sha256sum | cut -c1-40)
+  key=$({ cat .clang-tidy; clang-tidy-22 --version; echo "${FILTER:-}"; clang++-22 "${flags[@]}" -E -C -P "$unit"; } | sha256sum | cut -c1-40)
   [ ! -e "$CACHE/$key" ] || return 0
-  clang-tidy-22 --quiet --config-file=.clang-tidy ${FILTER:+"--header-filter=$FILTER"} "$unit" -- "${flags[@]}" 2> /dev/null && touch "$CACHE/$key"
+  # Standard error has the count of the suppressed warnings, and the cause of a crash.
+  { errors=$(clang-tidy-22 --quiet --config-file=.clang-tidy ${FILTER:+"--header-filter=$FILTER"} "$unit" -- "${flags[@]}" 2>&1 >&3); } 3>&1 ||
+    { echo "$errors" >&2; return 1; }
+  touch "$CACHE/$key"
 }
 export -f check
 
