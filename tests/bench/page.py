@@ -261,8 +261,8 @@ def write(repository, samples, setup):
     summary = (
         f"{readme_table(samples)}\n\n"
         f"Medians beside Apache Kafka {setup['kafka']}, on a machine with {setup['cores']} cores that also ran the "
-        "clients. The [benchmarks](docs/benchmarks.md)\nhave the method, the ranges, ZooKeeper beside etcd, and where "
-        "kz is not ahead.\n"
+        "clients. The loads use three brokers and `acks=all`. The\n[benchmarks](docs/benchmarks.md) have the method, "
+        "the ranges, ZooKeeper beside etcd, and where kz is not ahead.\n"
     )
     text, count = re.subn(r"(?s)(?<=\n## Why kz\n\n).*?(?=\n## )", lambda _: summary, readme.read_text())
     assert count == 1, 'README.md has no section "Why kz"'
