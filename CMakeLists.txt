@@ -5,6 +5,12 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_LES
    CMAKE_CXX_COMPILER_ID STREQUAL Clang AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 22)
   message(FATAL_ERROR "kz needs GCC 16 or Clang 22, but ${CMAKE_CXX_COMPILER} is version ${CMAKE_CXX_COMPILER_VERSION}. Set CXX to a newer compiler.")
 endif()
+include(CheckSourceCompiles)
+check_source_compiles(CXX "#include <version>\nint main() { static_assert(_GLIBCXX_RELEASE >= 16); }" KZ_HAS_LIBSTDCXX_16)
+if(NOT KZ_HAS_LIBSTDCXX_16)
+  message(FATAL_ERROR "kz needs the C++ library of GCC 16, but ${CMAKE_CXX_COMPILER} uses another one. "
+                      "Install GCC 16 as g++, and run make without CXX, or add --gcc-install-dir=DIRECTORY to CXXFLAGS.")
+endif()
 
 option(KZ_UI "Embed the web console; needs Node.js and npm" ON)
 option(KZ_STATIC "Link a static executable that needs no library at run time" OFF)

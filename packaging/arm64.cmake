@@ -8,6 +8,8 @@ endif()
 
 set(CMAKE_CXX_COMPILER clang++-22)
 set(CMAKE_CXX_COMPILER_TARGET aarch64-linux-gnu)
+file(GLOB gcc_directory ${CMAKE_SYSROOT}/opt/gcc/lib/gcc/*/*)
+set(CMAKE_CXX_FLAGS_INIT "\"--gcc-install-dir=${gcc_directory}\"")
 set(CMAKE_EXE_LINKER_FLAGS_INIT "-fuse-ld=lld -static-pie")  # the tests too, so that qemu needs no libraries
 set(CMAKE_CROSSCOMPILING_EMULATOR qemu-aarch64)
 

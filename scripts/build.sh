@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Configures a CMake preset and builds targets in build/PRESET. The compiler is $CXX, or else that of the conda environment
-# if packages.sh has created one, or else the oldest installed Clang from version 22 on, or else CMake's default.
+# if packages.sh has created one, or else the oldest installed Clang from version 22 on with the library of g++, or else CMake's default.
 # build/kz links to the binary that the dev or optimized preset built last.
 # usage: build.sh PRESET TARGET...
 set -euo pipefail
@@ -10,6 +10,9 @@ shift
 tree=build/$preset
 log=$tree/build.log
 jobs=${JOBS:-$(scripts/jobs.sh)}
+
+# shellcheck source=scripts/gcc-library.sh
+. scripts/gcc-library.sh
 
 installed() { command -v "$1" > /dev/null; }
 
@@ -47,10 +50,12 @@ for program in cmake ninja; do
 done
 if [ "$preset" = arm64 ]; then
   unset CXX CXXFLAGS LDFLAGS  # they are for this machine; packaging/arm64.cmake names the cross compiler
-elif [ -z "${CXX:-}" ]; then
+elif [ -z "${CXX:-}" ] && installed g++; then
   for version in {22..40}; do
     installed "clang++-$version" || continue
-    export CXX=clang++-$version
+    CXX=clang++-$version CXXFLAGS="$(clang_compile_option) ${CXXFLAGS:-}"
+    [ "$preset" = static ] || LDFLAGS="$(clang_link_option) ${LDFLAGS:-}"
+    export CXX CXXFLAGS LDFLAGS
     if installed "ld.lld-$version"; then export LDFLAGS="-fuse-ld=lld ${LDFLAGS:-}"; fi
     break
   done
@@ -64,8 +69,8 @@ fi
 if [[ $preset =~ ^(static|arm64)$ ]]; then scripts/static-krb5.sh "$preset"; fi
 
 options=()
-# CMake reads CXX and LDFLAGS only when it creates a tree.
-toolchain="${CXX:-} ${LDFLAGS:-}"
+# CMake reads these variables only when it creates a tree.
+toolchain="${CXX:-} ${CXXFLAGS:-} ${LDFLAGS:-}"
 if [ "$(cat "$tree/toolchain" 2> /dev/null)" != "$toolchain" ]; then
   options+=(--fresh)
   rm -f "$tree/toolchain"  # a configuration that fails also replaces the compiler

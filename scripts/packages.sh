@@ -137,12 +137,12 @@ use_conda() {  # REASON
 has_apt() { command -v apt-get > /dev/null && command -v dpkg-query > /dev/null; }
 
 if [ -n "$only_print" ]; then
+  at_least 16 g++ -dumpversion || echo "Install GCC 16 or later."
   at_least 4.4 cmake --version || echo "Install CMake 4.4 or later."
   at_least 26 node --version || echo "Install Node.js 26 or later."
   if has_apt; then
     resolve
     [ -z "$missing$absent" ] || echo "Run: sudo apt-get update && sudo apt-get install$missing$absent"
-    [ -n "$clang" ] || at_least 16 g++ -dumpversion || echo "Install GCC 16 or Clang 22."
   else
     say "Install your system's equivalents of these Debian packages: $(with_versions "$wanted")"
   fi
@@ -160,8 +160,8 @@ if [ -n "$missing$absent" ] && { [ -n "$boost" ] || ! echo "$offered" | grep ^li
   resolve
 fi
 [ -n "$boost" ] || [ "$task" = lint ] || [ "$task" = site ] || use_conda "apt offers no Boost $boost_min or later"
-if ! { { [ -n "$clang" ] || at_least 16 g++ -dumpversion; } && at_least 4.4 cmake --version && at_least 26 node --version; }; then
-  create_environment "The build needs GCC 16 or Clang 22, CMake 4.4 and Node.js 26"
+if ! { at_least 16 g++ -dumpversion && at_least 4.4 cmake --version && at_least 26 node --version; }; then
+  create_environment "The build needs GCC 16, CMake 4.4 and Node.js 26"
 fi
 
 if [ -n "$missing" ]; then

@@ -4,11 +4,14 @@
 # Each folder is checked as one unit, because most of the time goes into library headers. Clean units are cached by their content.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-export CACHE=${XDG_CACHE_HOME:-$HOME/.cache}/kz-tidy
+# shellcheck source=scripts/gcc-library.sh
+. scripts/gcc-library.sh
+LIBRARY=$(clang_compile_option)
+export LIBRARY CACHE=${XDG_CACHE_HOME:-$HOME/.cache}/kz-tidy
 mkdir -p "$CACHE" build/tidy
 
 check() {  # FILE_OR_FOLDER
-  local flags=(-std=c++23 -I. -DSPDLOG_FMT_EXTERNAL -DSPDLOG_COMPILED_LIB '-DKZ_VERSION=""' '-DKZ_BUILT_ON=""'
+  local flags=(-std=c++23 "$LIBRARY" -I. -DSPDLOG_FMT_EXTERNAL -DSPDLOG_COMPILED_LIB '-DKZ_VERSION=""' '-DKZ_BUILT_ON=""'
     '-DKZ_SOURCE_DIR=""' -Wno-deprecated-declarations)
   local unit=$1 key errors
   if [ -d "$1" ]; then

@@ -2,6 +2,7 @@
 
 import os
 import re
+import shlex
 import shutil
 import sys
 
@@ -18,7 +19,9 @@ BUILD_LIMIT = 3600
 def quick_build(tmp_path):
     """The environment for a build without optimization, which takes a third of the time."""
     compiler = tmp_path / "c++"
-    compiler.write_text(f'#!/bin/sh\nexec {shutil.which("clang++-22") or "g++"} "$@" -O0 -g0 -fno-lto\n')
+    command = 'clang++-22 "$(clang_compile_option)"' if shutil.which("clang++-22") else "g++"
+    library = shlex.quote(str(kzlib.REPO / "scripts/gcc-library.sh"))
+    compiler.write_text(f'#!/bin/sh\n. {library}\nexec {command} "$@" -O0 -g0 -fno-lto\n')
     compiler.chmod(0o755)
     return {"CXX": str(compiler)}
 

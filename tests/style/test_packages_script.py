@@ -9,7 +9,7 @@ import subprocess
 import pytest
 
 REPO = pathlib.Path(__file__).resolve().parents[2]
-TOOLS = "awk bash cat cmp cp dirname env fold grep mkdir mv rm sed sort tr".split()
+TOOLS = "awk bash cat cmp cp dirname env fold grep mkdir mv realpath rm sed sort tr".split()
 # Every word of the script, so that apt offers all packages whose names have no version.
 UNVERSIONED = {
     word
@@ -186,7 +186,7 @@ def test_one_line_says_that_conda_is_missing(system, old_apt):
 
 @pytest.mark.parametrize("program, version", [("g++", "12"), ("cmake", "cmake version 3.25.1"), ("node", "")])
 def test_conda_replaces_an_old_tool_and_apt_installs_the_rest(system, program, version):
-    system.add_apt(["1.83"], [])
+    system.add_apt(["1.83"], [22])
     system.add_program("micromamba", CONDA)
     assert "env create" not in system.run("packages.sh", "test")[1]
     system.add_program(program, f"echo {version}")
@@ -209,3 +209,17 @@ def test_the_environment_is_created_once_and_the_build_uses_it(system, conda):
     with open(system.dir / "environment.yml", "a") as file:
         file.write("  - another\n")
     assert "env create" in system.run()[1]
+
+
+@pytest.mark.parametrize("preset, link_options", [("dev", "-Wl,-rpath,/opt/gcc/lib64 "), ("static", "")])
+def test_clang_uses_the_library_of_gcc(system, preset, link_options):
+    """Debian 12's own library cannot compile kz. A static binary with a search path would crash."""
+    system.add_program(
+        "g++", "case $1 in *.a) echo /opt/gcc/bin/../lib/gcc/16/x.a ;; *) echo /opt/gcc/lib64/x.so ;; esac"
+    )
+    for program in "clang++-22", "ninja":
+        system.add_program(program, "")
+    system.add_program("static-krb5.sh", "", "scripts")
+    system.add_program("cmake", 'echo "$CXX|$CXXFLAGS|$LDFLAGS" >> "$SYSTEM/log"; exit 1')
+    commands = system.run("build.sh", preset, "kz", status=1, JOBS="1")[1]
+    assert commands == f"clang++-22|--gcc-install-dir=/opt/gcc/lib/gcc/16 |{link_options}\n"

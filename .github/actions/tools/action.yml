@@ -1,5 +1,5 @@
 name: Tools
-description: Installs the CMake, Node.js, Python, Java, Maven and Go that Debian 12 lacks, where the user of .ci/laptop finds them.
+description: Installs the GCC, CMake, Node.js, Python, Java, Maven and Go that Debian 12 lacks, where the user of .ci/laptop finds them.
 runs:
   using: composite
   steps:
@@ -7,7 +7,7 @@ runs:
       with:
         micromamba-root-path: /opt/tools
         environment-name: kz
-        create-args: cmake>=4.4 nodejs>=26 python=3.15 openjdk=25 maven go
+        create-args: gxx>=16 cmake>=4.4 nodejs>=26 python=3.15 openjdk=25 maven go
         init-shell: none
-    - run: ln -s /opt/tools/envs/kz/bin/{cmake,cpack,ctest,node,npm,npx,python3.15,java,javac,mvn,go} /usr/local/bin
+    - run: ln -s /opt/tools/envs/kz/bin/{g++,cmake,cpack,ctest,node,npm,npx,python3.15,java,javac,mvn,go} /usr/local/bin
       shell: bash
