@@ -2,6 +2,7 @@
 
 #include <fmt/ranges.h>
 
+#include <atomic>
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
@@ -70,7 +71,7 @@ int run_broker(const Invocation& invocation, BrokerSetup setup, const std::vecto
   const std::vector<std::string> class_args(invocation.args.begin() + (daemon != nullptr ? 1 : 0),
                                             invocation.args.end());
   add_class_to_title("kafka.Kafka", class_args);
-  bool failed = false;
+  std::atomic<bool> failed = false;  // a disk thread can set it
   options.on_fatal = [&failed](const std::string&) {
     failed = true;
     request_stop();
