@@ -200,7 +200,7 @@ class Network(Processes):
         self.hosts_file.write_text(loopback + "".join(f"{a} {n}\n" for n, a in hosts.items()))
         self.ip("link", "add", "br0", "type", "bridge")
         self.ip("link", "set", "br0", "up")
-        self.path = f"{self.dir}:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+        self.path = f"{self.dir}:{kzlib.apache.APACHE_JDK_BIN}:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
         (self.dir / "python-home").mkdir()
         for name, text in (("tests-python", PYTHON), ("ssh", SSH.replace("{dir}", str(self.dir))), ("rsync", RSYNC)):
             (self.dir / name).write_text(text)
