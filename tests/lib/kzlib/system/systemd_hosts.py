@@ -11,7 +11,7 @@ import uuid
 import kzlib
 from kzlib.system import lab
 
-PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+PATH = f"{kzlib.apache.APACHE_JDK_BIN}:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 CREATE = """
 name=$1 address=$2 directory=$3 port=$4
