@@ -107,6 +107,10 @@ else()
   target_compile_options(kz_options INTERFACE "SHELL:-Xclang -fno-pch-timestamp")
   # As with GCC: -Wconversion does not include sign conversions, and designated initializers may omit fields.
   target_compile_options(kz_options INTERFACE -Wno-sign-conversion -Wno-missing-field-initializers)
+  # Clang rejects the FMT_STRING calls in the headers of fmt 10 and of spdlog, unless formats are checked at run time.
+  if(fmt_VERSION MATCHES "^10\\.")
+    target_compile_definitions(kz_options INTERFACE FMT_CONSTEVAL=)
+  endif()
   # libstdc++ 12 implements std::stable_sort with a function that it marks as deprecated.
   target_compile_options(kz_options INTERFACE -Wno-deprecated-declarations)
   # Checks the annotations of core/base/mutex.h. The second option adds the lock order.
