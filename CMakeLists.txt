@@ -111,8 +111,6 @@ else()
   if(fmt_VERSION MATCHES "^10\\.")
     target_compile_definitions(kz_options INTERFACE FMT_CONSTEVAL=)
   endif()
-  # libstdc++ 12 implements std::stable_sort with a function that it marks as deprecated.
-  target_compile_options(kz_options INTERFACE -Wno-deprecated-declarations)
   # Checks the annotations of core/base/mutex.h. The second option adds the lock order.
   target_compile_options(kz_options INTERFACE -Wthread-safety -Wthread-safety-beta)
 endif()

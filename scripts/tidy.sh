@@ -12,7 +12,7 @@ mkdir -p "$CACHE" build/tidy
 
 check() {  # FILE_OR_FOLDER
   local flags=(-std=c++23 "$LIBRARY" -I. -DSPDLOG_FMT_EXTERNAL -DSPDLOG_COMPILED_LIB '-DKZ_VERSION=""' '-DKZ_BUILT_ON=""'
-    '-DKZ_SOURCE_DIR=""' -Wno-deprecated-declarations)
+    '-DKZ_SOURCE_DIR=""')
   local unit=$1 key errors
   if [ -d "$1" ]; then
     unit=build/tidy/${1//\//_}.cc
