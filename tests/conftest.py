@@ -51,9 +51,8 @@ def pytest_collection_modifyitems(config, items):
 @pytest.fixture(scope="session")
 def kz():
     """Path of the kz binary."""
-    path = os.environ.get("KZ", str(kzlib.REPO / "build" / "kz"))
-    assert os.access(path, os.X_OK), f"{path} does not exist or is not executable; run `make` first"
-    return path
+    assert os.access(kzlib.KZ, os.X_OK), f"{kzlib.KZ} does not exist or is not executable; run `make` first"
+    return kzlib.KZ
 
 
 @pytest.fixture(scope="session", autouse=True)

@@ -5,7 +5,6 @@ Run this file as a script, with PYTHONPATH=tests/lib, to print all differences, 
 reasons."""
 
 import collections
-import os
 import pathlib
 import re
 import tempfile
@@ -150,7 +149,7 @@ def test_authorization_matches_apache(kz, tmp_path):
 
 if __name__ == "__main__":
     with tempfile.TemporaryDirectory() as where:
-        for line, a, b, versions in differences(os.environ.get("KZ", str(kzlib.REPO / "build" / "kz")), where):
+        for line, a, b, versions in differences(kzlib.KZ, where):
             print(
                 f"{'(' + reason(line) + ') ' if reason(line) else ''}{line} v{versions}\n    Apache {a[:400]}\n"
                 f"    kz     {b[:400]}"

@@ -5,7 +5,6 @@ Run this file as a script, with PYTHONPATH=tests/lib, to print all differences, 
 reasons."""
 
 import contextlib
-import os
 import pathlib
 import re
 import tempfile
@@ -151,9 +150,7 @@ def test_responses_match_apache(kz, tmp_path):
 
 if __name__ == "__main__":
     with tempfile.TemporaryDirectory() as where:
-        for (line, a, b), versions in run_requests(
-            os.environ.get("KZ", str(kzlib.REPO / "build" / "kz")), where
-        ).items():
+        for (line, a, b), versions in run_requests(kzlib.KZ, where).items():
             print(
                 f"{'(' + reason(line) + ') ' if reason(line) else ''}{line} v{versions}\n    Apache {a[:400]}\n"
                 f"    kz     {b[:400]}"

@@ -14,7 +14,7 @@ import kzlib
 from kzlib import jmx
 from kzlib.kafka import transactions
 from kzlib.security import certs, kerberos
-from kzlib.system import namespaces
+from kzlib.system import libraries, namespaces
 from kzlib.zookeeper import zklib
 
 PATH = "/kz-bin:/usr/sbin:/usr/bin"
@@ -22,6 +22,7 @@ SCRAM_MODULE = "org.apache.kafka.common.security.scram.ScramLoginModule"
 CONFLUENT = "/etc/confluent/docker"
 BITNAMI_CHECK = "/opt/bitnami/scripts/zookeeper/healthcheck.sh"
 ENTER = """root=$1; shift
+[ -z "$LIBRARY" ] || mount --bind "$LIBRARY" "$SYSTEM_LIBRARY"
 mount --rbind /usr $root/usr; mount --rbind /dev $root/dev; mount -t proc proc $root/proc
 mount --bind "$KZ" $root/kz-bin/kz
 for volume in $VOLUMES; do mount --bind $root${volume%:*} $root${volume#*:}; done
@@ -92,8 +93,10 @@ class Box:
             assert user == 1000, "this test needs @pytest.mark.root"
             self.root.chmod(0o555)  # as in the image, the user cannot write to /
             chroot = "unshare", f"--map-user={user}", f"--map-group={group}", f"--root={self.root}"
+        library, system_library = libraries.cxx_library() or ("", "")
         return [
             "env", f"KZ={self.kz}", f"VOLUMES={volumes}", f"READ_ONLY={read_only}",
+            f"LIBRARY={library}", f"SYSTEM_LIBRARY={system_library}",
             *namespaces.unshare(*self.namespaces, "--kill-child"), "sh", "-ec", ENTER, "sh", self.root, *chroot,
             "env", "-i", f"PATH={PATH}",
             *(f"{k}={v}" for k, v in env.items()), *command.split(),

@@ -20,6 +20,7 @@ from kzlib.apache import (
 )
 from kzlib.dev import Dev
 from kzlib.process import (
+    KZ,
     LIMIT,
     LONG_ADMIN_TIMEOUTS,
     LONG_TIMEOUT_MS,

@@ -15,6 +15,7 @@ import tempfile
 import time
 
 REPO = pathlib.Path(__file__).resolve().parents[3]
+KZ = os.environ.get("KZ", str(REPO / "build" / "kz"))  # the binary under test
 SLOW = 5 if os.environ.get("KZ_SANITIZER") else 1  # sanitizer builds get longer deadlines
 LIMIT = 90 * SLOW  # default timeout in seconds; generous, because tests run in parallel on busy machines
 # For a timeout of a server or a client that is not the test's subject. It is below LIMIT, so wait_for() outlasts it.

@@ -17,7 +17,7 @@ import tempfile
 import threading
 
 import kzlib
-from kzlib.system import namespaces
+from kzlib.system import libraries, namespaces
 
 HIDE = """
 case $2 in
@@ -116,6 +116,8 @@ class NetworkHost:
             self.run("ip", *argv)
         self.run("hostname", name)
         self.run("mount", "--rbind", sys.base_prefix, cluster.dir / "python-home")
+        if libraries.cxx_library():
+            self.run("mount", "--bind", *libraries.cxx_library())
         for directory in ("/usr/local", "/opt"):
             self.hide(directory, keep=kzlib.REPO)
         self.run("mount", "--bind", cluster.hosts_file, "/etc/hosts")

@@ -9,7 +9,7 @@ import pathlib
 import uuid
 
 import kzlib
-from kzlib.system import lab
+from kzlib.system import lab, libraries
 
 PATH = f"{kzlib.apache.APACHE_JDK_BIN}:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
@@ -96,6 +96,9 @@ class SystemdHost:
         self.boots = 0
         self.bridge_port = "port" + address.rpartition(".")[2]
         sandbox.run("sh", "-ec", CREATE, "sh", name, address, self.dir, self.bridge_port, check=0)
+        if libraries.cxx_library():
+            own, system = libraries.cxx_library()
+            sandbox.run("cp", own, f"{self.dir}/root{system}", check=0)
         self.write("/etc/hosts", hosts_file)
         self.write("/etc/machine-id", uuid.uuid4().hex + "\n")
 
