@@ -6,6 +6,7 @@ of them, and a test that expects one sets it itself."""
 
 import os
 import re
+import signal
 import tempfile
 
 import pytest
@@ -41,6 +42,9 @@ def pytest_configure(config):
     if "KZ_ASSERT_NONBLOCKING" not in os.environ:
         patch.setenv("KZ_ASSERT_NONBLOCKING", "1")  # a broker aborts if a reactor or control thread accesses a file
     patch.setenv("PATH", f"{os.environ['PATH']}:/usr/sbin:/sbin")  # Debian gives these only to root
+    for number in signal.SIGHUP, signal.SIGINT:
+        if signal.getsignal(number) is signal.SIG_IGN:  # under nohup or `&`; a child inherits that, but no handler
+            signal.signal(number, lambda *_: None)
     bypassed = os.environ.get("no_proxy") or os.environ.get("NO_PROXY")
     if bypassed != "*":
         bypass_proxy(patch, ",".join(filter(None, [bypassed, "localhost,127.0.0.1,::1"])))
