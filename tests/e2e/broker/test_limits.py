@@ -55,10 +55,8 @@ def open_file_count(server):
 
 def connections(port):
     """Counts the connections that the server on this port has not closed."""
-    lines = [line.split() for line in pathlib.Path("/proc/net/tcp").read_text().splitlines()]
-    return sum(
-        line[1].endswith(f":{port:04X}") and line[3] in ("01", "08") for line in lines
-    )  # ESTABLISHED, CLOSE_WAIT
+    states = "state", "established", "state", "close-wait"
+    return len(kzlib.run("ss", "-Htn", *states, f"sport = :{port}", check=0).stdout.splitlines())
 
 
 def resident_mib(server):

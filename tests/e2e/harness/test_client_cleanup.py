@@ -15,9 +15,10 @@ from kzlib.zookeeper import zklib
 
 def connections(dev):
     """Returns the client ports of the established connections to the broker and to ZooKeeper."""
-    with open("/proc/net/tcp") as table:
-        rows = [line.split() for line in table.readlines()[1:]]
-    return {row[1] for row in rows if row[3] == "01" and int(row[2].split(":")[1], 16) in (dev.port, dev.zk_port)}
+    query = f"dport = :{dev.port} or dport = :{dev.zk_port}"
+    return {
+        line.split()[2] for line in kzlib.run("ss", "-Htn", "state", "established", query, check=0).stdout.splitlines()
+    }
 
 
 @pytest.fixture(scope="module")
