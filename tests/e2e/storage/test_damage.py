@@ -85,7 +85,7 @@ def test_a_deleted_segment_is_reported_in_the_log_the_metrics_and_the_status(kz,
         oldest = broker.data / f"t-0/{0:020}.log"
         oldest.unlink()
 
-        consumed = cluster.tool("consume", "t", check=1)
+        consumed = cluster.tool("consume", "t", f"--timeout={10 * kzlib.SLOW}s", check=1)
         assert consumed.stdout == ""
         problem = f"{oldest} was deleted while the broker was running"
         assert broker.process.output().count(problem) == 1

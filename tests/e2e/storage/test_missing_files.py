@@ -87,7 +87,9 @@ def test_a_missing_segment_is_not_skipped_until_the_loss_is_accepted(single, pol
         file.unlink()
     broker.start()
     assert produce(broker, kafkawire.batch((b"5", b"5", int(time.time() * 1000)))) == 5
-    assert single.tool("consume", "t", check=1).stdout.split() == [str(i) for i in range(lost)]
+    assert single.tool("consume", "t", f"--timeout={10 * kzlib.SLOW}s", check=1).stdout.split() == [
+        str(i) for i in range(lost)
+    ]
 
     accept_loss(single)
     single.wait_in_sync("t")
