@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The test suites behind the Makefile's targets.
 # usage: test.sh test|long|sim|distance|lint|ui|interop|apps|asan|tsan|release|packages|deploy|images|kubernetes|builds|arm64|unit|bench
-#                [pytest arguments, for distance, ui, interop, apps, deploy and kubernetes]
+#                [pytest arguments, for distance, ui, interop, apps, deploy and kubernetes; a pytest mark expression, for long]
 set -euo pipefail
 cd "$(dirname "$0")/.."
 export JOBS=${JOBS:-$(scripts/jobs.sh)}
@@ -61,7 +61,7 @@ case ${1:?which suite?} in
     scripts/python.sh -c ''
     build dev all
     tests/tools/peers.sh
-    run_all_and_summarize --label-regex 'jvm or slow or root'
+    run_all_and_summarize --label-regex "${2:-jvm or slow or root}"
     ;;
   sim)
     step "Simulation tests with all their seeds"

@@ -23,7 +23,7 @@ jobs:
       fail-fast: false
       matrix:
         # .ci/run defines what must pass before a merge. The other suites run afterwards and every night.
-        command: ${{ fromJSON(github.event_name == 'pull_request' && '[".ci/run"]' || '[".ci/run", "make test-ui", "make interop", "make test-sim", "make test-distance", "make test-apps", "make tidy", "make sanitize", "make test-release", "make test-packages", "make test-deploy"]') }}
+        command: ${{ fromJSON(github.event_name == 'pull_request' && '[".ci/run"]' || '[".ci/run", "make test-long", "make test-ui", "make interop", "make test-sim", "make test-distance", "make test-apps", "make tidy", "make sanitize", "make test-release", "make test-packages", "make test-deploy"]') }}
     steps:
       - run: apt-get update -qq && apt-get install -y -qq git make ca-certificates
       - uses: actions/checkout@v4
