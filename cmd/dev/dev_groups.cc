@@ -104,6 +104,8 @@ Fallible<void> check_positions(DevCluster& cluster, const std::string& group, co
   if (leaders.empty() && !status.topics.empty())
     return failure(fmt::format("no topic of group {} exists: {}", group, join(status.topics, ", ")));
   KZ_TRY(const auto all_groups, describe_all_groups(cluster));
+  TimePoint now;
+  cluster.with_broker(status.coordinator, [&](DevBroker& b) { now = b.reactor().clock(); });
 
   for (const auto& [partition, leader] : leaders) {
     // Between the two rounds of a cooperative rebalance, the group is stable, but the moving partitions have no owner.
@@ -133,9 +135,9 @@ Fallible<void> check_positions(DevCluster& cluster, const std::string& group, co
     }
 
     if (!status.committed.contains(partition) &&
-        cluster.traffic().positions.may_be_fetched_only_by_others(group, member.client_id, partition)) {
+        cluster.traffic().positions.may_be_fetched_only_by_others(group, member.client_id, partition, now)) {
       return failure(fmt::format("member {} of group {} has not looked up its position in {}; a consumer outside the "
-                                 "group has the same client.id",
+                                 "group may have the same client.id",
                                  member.id, group, partition.text()),
                      "give each consumer its own client.id, or poll all of them");
     }

@@ -14,6 +14,8 @@ namespace {
 
 constexpr size_t kDisconnectedMembersMax = 1000;
 constexpr size_t kFirstJoinsMax = 1000;  // for further groups, every fetch with the client id counts
+// librdkafka can look up its group half a second or more after its first fetch.
+constexpr Duration kGroupLookupDelayMax = ms(2000);
 
 // Returns nullopt if the request has another API, or is malformed.
 template <class Request>
@@ -45,7 +47,7 @@ std::set<TopicPartition> owned_partitions(const kafka::JoinGroupRequest& request
 }  // namespace
 
 void ConsumerPositions::on_request(ConnectionKey key, const RequestSummary& request, Reader body,
-                                   const broker::Broker& broker) {
+                                   const broker::Broker& broker, TimePoint now) {
   const kafka::RequestHeader& header = request.header;
   const std::string client_id = header.client_id.value_or("");
   const broker::MetadataImagePtr image = broker.image();
@@ -73,7 +75,10 @@ void ConsumerPositions::on_request(ConnectionKey key, const RequestSummary& requ
   // A consumer that changes from assign() to subscribe() keeps its connection, but looks up a new position.
   if (header.api_key == kafka::ListOffsetsRequest::kApiKey && connection.reading_since != 0)
     connection.reading_since = requests_;
-  if (const auto fetch = request_as<kafka::FetchRequest>(header, body)) on_fetch(connection, *fetch, broker);
+  if (const auto fetch = request_as<kafka::FetchRequest>(header, body)) {
+    if (!connection.first_fetch) connection.first_fetch = now;
+    on_fetch(connection, *fetch, broker);
+  }
 
   // The remaining requests say which partitions the client still owns.
   if (join) keep_only(owned_partitions(*join), client_id);
@@ -180,7 +185,7 @@ bool ConsumerPositions::has_fetched_since_join(const std::string& group, const s
 }
 
 bool ConsumerPositions::may_be_fetched_only_by_others(const std::string& group, const std::string& client_id,
-                                                      const TopicPartition& partition) const {
+                                                      const TopicPartition& partition, TimePoint now) const {
   const std::lock_guard held(mutex_);
   const auto first_join = first_joins_.find({group, client_id});
   if (first_join == first_joins_.end()) return false;
@@ -188,16 +193,22 @@ bool ConsumerPositions::may_be_fetched_only_by_others(const std::string& group, 
   const uint64_t fetched_offsets = first_join->second.fetched_offsets;
   std::set<std::string> other_groups;
   size_t fetching = 0;
+  size_t just_begun = 0;
+  bool asked_for_start = false;
   for (const auto& [key, connection] : connections_) {
     if (connection.client_id != client_id) continue;
     const std::string& looked_up = connection.looked_up_group;
     if (!looked_up.empty() && !first_joins_.contains({looked_up, client_id})) other_groups.insert(looked_up);
+    // A member that finds no committed offset then asks the leader where to start. franz-go fetches on another
+    // connection.
+    const bool asked = fetched_offsets != 0 && connection.listed_offsets > fetched_offsets;
+    asked_for_start |= asked;
     if (!connection.fetched.contains(partition)) continue;
-    // A member that finds no committed offset then asks the leader where to start.
-    if (fetched_offsets != 0 && connection.listed_offsets > fetched_offsets) return false;
+    if (asked) return false;
     ++fetching;
+    if (now - connection.first_fetch.value_or(now) < kGroupLookupDelayMax) ++just_begun;
   }
-  return fetching <= other_groups.size();
+  return fetching <= other_groups.size() + (asked_for_start ? 0 : just_begun);
 }
 
 bool ConsumerPositions::reads_committed(const std::string& client_id, const TopicPartition& partition) const {

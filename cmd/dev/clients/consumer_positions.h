@@ -26,7 +26,8 @@ class ConsumerPositions {
   using ConnectionKey = const void*;
 
   // Call it before `broker` handles the request. `body` follows the header.
-  void on_request(ConnectionKey key, const RequestSummary& request, Reader body, const broker::Broker& broker);
+  void on_request(ConnectionKey key, const RequestSummary& request, Reader body, const broker::Broker& broker,
+                  TimePoint now);
   void on_closed(ConnectionKey key);
 
   // Call it when the response to a fetch makes the client look up these positions again.
@@ -38,9 +39,10 @@ class ConsumerPositions {
   bool has_fetched_since_join(const std::string& group, const std::string& client_id,
                               const TopicPartition& partition) const;
   // Whether all fetches of the partition under this client id may belong to consumers outside any group. That needs a
-  // connected client that has looked up a group without joining it, as librdkafka's do with assign().
+  // connected client that has looked up a group without joining it, as librdkafka's do with assign(), or one that has
+  // only just begun to fetch and may still do so.
   bool may_be_fetched_only_by_others(const std::string& group, const std::string& client_id,
-                                     const TopicPartition& partition) const;
+                                     const TopicPartition& partition, TimePoint now) const;
   // Whether the partition is being fetched under this client id, and only with isolation.level=read_committed.
   bool reads_committed(const std::string& client_id, const TopicPartition& partition) const;
   // Whether the client has closed the member's connection to this coordinator, as it does when its process is killed.
@@ -65,6 +67,7 @@ class ConsumerPositions {
     bool read_committed = false;
     uint64_t reading_since = 0;   // `requests_` at its first fetch, or at its last ListOffsets after that
     uint64_t listed_offsets = 0;  // `requests_` at its last ListOffsets
+    std::optional<TimePoint> first_fetch;
     std::string looked_up_group;  // of its last FindCoordinator
   };
 

@@ -190,7 +190,7 @@ class FaultySession final : public ClientSession, public std::enable_shared_from
 
     const broker::Broker& broker = services_.broker;
     RequestSummary summary = summarize_request(*header, body, *broker.image());
-    traffic_.positions.on_request(this, summary, body, broker);
+    traffic_.positions.on_request(this, summary, body, broker, request.now.mono);
     if (header->api_key == kafka::FetchRequest::kApiKey) {
       for (const std::string& topic : traffic_.positions.fetched_topics(this)) summary.topics.push_back(topic);
       std::ranges::sort(summary.topics);

@@ -235,7 +235,7 @@ def test_wait_group_waits_for_positions_or_for_commits(one):
         other.ask("Fetch", 11, **fetch_fields({0: 0, 1: 0}))
         assert "has not fetched t-0" in waits()
         c.ask("Fetch", 11, **fetch_fields({0: 0, 1: 5}))  # an offset that is out of range is no position
-        assert "has not fetched t-1" in waits()
+        kzlib.wait_for("t-0 to count", lambda: "has not fetched t-1" in waits())
         c.ask("Fetch", 11, **fetch_fields({1: 0}))
         one.do("wait group g")
         member.join()
@@ -290,7 +290,9 @@ def test_a_member_whose_response_was_dropped_still_counts_as_connected(one):
         one.do("fault add --api heartbeat --group g --drop-response --times 1")
         assert member.ask("Heartbeat") is None
         c.ask("Fetch", 11, **fetch_fields({0: 0, 1: 0}))
-        assert "the groups g, h read t-0" in one.do("wait group h --timeout 200ms", check=1)
+        kzlib.wait_for(
+            "both groups", lambda: "the groups g, h read t-0" in one.do("wait group h --timeout 200ms", check=1)
+        )
 
 
 def test_a_second_fetch_rule_does_not_cancel_a_delay(one):

@@ -1,10 +1,14 @@
 """What `wait group` must not take for lag, or for the fetch of a member."""
 
+import contextlib
+import time
+
 import confluent_kafka
 import pytest
 from kz import ClusterError
 
 import kzlib
+from kzlib.kafka import kafkawire
 
 CONFIG = {"offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1}
 
@@ -92,6 +96,22 @@ def test_the_fetch_of_a_newer_reader_with_the_same_client_id_does_not_count(clus
     cluster.wait_for_group("billing", poll=lambda: consumer.poll(0.01))
     consumer.close()
     reader.close()
+
+
+def test_a_reader_that_has_not_yet_looked_up_its_group_does_not_count(cluster):
+    """librdkafka sometimes fetches first."""
+    consumer = new_consumer(cluster, **{"client.id": "shared"})
+    with cluster.fault("offset-fetch", error="COORDINATOR_LOAD_IN_PROGRESS", group="billing") as lookup:
+        consumer.subscribe(["orders"])
+        lookup.wait(poll=lambda: consumer.poll(0.01))
+        host, port = cluster.bootstrap_servers.split(":")
+        with contextlib.closing(kafkawire.Connection(int(port), host, client="shared")) as reader:
+            began = time.monotonic()
+            topics = [dict(Topic="orders", Partitions=[dict(Partition=0, FetchOffset=0, PartitionMaxBytes=1000)])]
+            reader.ask("Fetch", 4, ReplicaId=-1, MaxBytes=1000, Topics=topics)
+            assert "a consumer outside the group" in obstacle(cluster) or time.monotonic() - began >= 2
+    cluster.wait_for_group("billing", poll=lambda: consumer.poll(0.01))
+    consumer.close()
 
 
 def test_a_consumer_that_subscribes_after_assign_counts(cluster):
