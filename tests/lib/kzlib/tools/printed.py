@@ -32,6 +32,7 @@ def lines(text):
         rf"{date}, {date}, ({rate}), {rate}, (\d+), {rate}, \d+, -?\d+, {rate}, {rate}", r"\1 MB, \2 records", text
     )
     text = re.sub(r"(?<=clientId=producer-)\d+", "n", text)  # a JVM-wide counter
+    text = re.sub(r"(?<=with correlation id )\d+", "n", text)  # depends on what Java's sender thread has sent before
     text = re.sub(r"(\t\d{13} *\t)\d+ *(?=\t)", r"\1age", text)  # transaction duration
     text = re.sub(r"(?<=\(topicPartitions=)[^)]+", lambda m: ",".join(sorted(m[0].split(","))), text)  # unordered set
     text = re.sub(r"^Option .*Description.*\n(.*\n)*", "", text, flags=re.M)
