@@ -18,12 +18,15 @@ def describe() -> dict[str, object]:
     """Returns the commit, the date and the hardware of a measurement."""
     git = lambda *words: kzlib.run("git", "-C", kzlib.REPO, *words, check=0).stdout.strip()
     product = "CMakeLists.txt", "cmd", "core", "net", "storage"
+    # A virtual machine gives the same name to several generations of a processor.
+    cpu = kzlib.run("lscpu", env={"LC_ALL": "C"}).stdout
+    generation = "".join(f", {key.lower()} {n}" for key, n in re.findall(r"\b(family|Model):\s*(\d+)", cpu))
     return {
         "commit": git("log", "-1", "--format=%h", "--", *product)
         + (" with uncommitted changes" if git("status", "--porcelain", "--", *product) else ""),
         "date": datetime.date.today().isoformat(),
         "cores": len(os.sched_getaffinity(0)),
-        "processor": re.search(r"Model name:\s*(.*)", kzlib.run("lscpu", env={"LC_ALL": "C"}).stdout)[1],
+        "processor": re.search(r"Model name:\s*(.*)", cpu)[1] + generation,
         "memory_gib": round(os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE") / 2**30),
     }
 
