@@ -8,6 +8,7 @@
 #include "core/kafka/message/leave_group.h"
 #include "core/kafka/message/list_offsets.h"
 #include "core/kafka/message/offset_fetch.h"
+#include "core/kafka/message/sync_group.h"
 
 namespace kz::dev {
 namespace {
@@ -16,6 +17,10 @@ constexpr size_t kDisconnectedMembersMax = 1000;
 constexpr size_t kFirstJoinsMax = 1000;  // for further groups, every fetch with the client id counts
 // librdkafka can look up its group half a second or more after its first fetch.
 constexpr Duration kGroupLookupDelayMax = ms(2000);
+// Its members ask where to start 100 ms after they have found no committed offset. Until then, a request for the start
+// may be another consumer's. Every wait for a new group lasts that long, so the margin is wide only if one is known.
+constexpr Duration kStartLookupDelayMax = ms(300);
+constexpr Duration kStartLookupDelayMaxBesideOthers = ms(2000);
 
 // Returns nullopt if the request has another API, or is malformed.
 template <class Request>
@@ -68,9 +73,10 @@ void ConsumerPositions::on_request(ConnectionKey key, const RequestSummary& requ
     first_joins_.try_emplace({join ? join->group_id : heartbeat->group_id, client_id}, FirstJoin{requests_});
   if (header.api_key == kafka::FindCoordinatorRequest::kApiKey) connection.looked_up_group = request.group;
   if (header.api_key == kafka::ListOffsetsRequest::kApiKey) connection.listed_offsets = requests_;
-  if (header.api_key == kafka::OffsetFetchRequest::kApiKey) {
-    const auto first = first_joins_.find({request.group, client_id});
-    if (first != first_joins_.end() && first->second.fetched_offsets == 0) first->second.fetched_offsets = requests_;
+  if (const auto first = first_joins_.find({request.group, client_id}); first != first_joins_.end()) {
+    const bool fetches_offsets = header.api_key == kafka::OffsetFetchRequest::kApiKey;
+    if (fetches_offsets && first->second.fetched_offsets == 0) first->second.fetched_offsets = requests_;
+    if (fetches_offsets || header.api_key == kafka::SyncGroupRequest::kApiKey) first->second.began_lookup = now;
   }
   // A consumer that changes from assign() to subscribe() keeps its connection, but looks up a new position.
   if (header.api_key == kafka::ListOffsetsRequest::kApiKey && connection.reading_since != 0)
@@ -190,25 +196,35 @@ bool ConsumerPositions::may_be_fetched_only_by_others(const std::string& group, 
   const auto first_join = first_joins_.find({group, client_id});
   if (first_join == first_joins_.end()) return false;
 
+  const size_t other_groups = groups_not_joined(client_id);
   const uint64_t fetched_offsets = first_join->second.fetched_offsets;
-  std::set<std::string> other_groups;
+  const Duration delay_max = other_groups == 0 ? kStartLookupDelayMax : kStartLookupDelayMaxBesideOthers;
+  const bool had_time_to_ask = fetched_offsets != 0 && now - first_join->second.began_lookup >= delay_max;
   size_t fetching = 0;
   size_t just_begun = 0;
   bool asked_for_start = false;
   for (const auto& [key, connection] : connections_) {
     if (connection.client_id != client_id) continue;
-    const std::string& looked_up = connection.looked_up_group;
-    if (!looked_up.empty() && !first_joins_.contains({looked_up, client_id})) other_groups.insert(looked_up);
     // A member that finds no committed offset then asks the leader where to start. franz-go fetches on another
     // connection.
-    const bool asked = fetched_offsets != 0 && connection.listed_offsets > fetched_offsets;
+    const bool asked = had_time_to_ask && connection.listed_offsets > fetched_offsets;
     asked_for_start |= asked;
     if (!connection.fetched.contains(partition)) continue;
     if (asked) return false;
     ++fetching;
     if (now - connection.first_fetch.value_or(now) < kGroupLookupDelayMax) ++just_begun;
   }
-  return fetching <= other_groups.size() + (asked_for_start ? 0 : just_begun);
+  return fetching <= other_groups + (asked_for_start ? 0 : just_begun);
+}
+
+size_t ConsumerPositions::groups_not_joined(const std::string& client_id) const {
+  std::set<std::string> groups;
+  for (const auto& [key, connection] : connections_) {
+    const std::string& group = connection.looked_up_group;
+    if (connection.client_id == client_id && !group.empty() && !first_joins_.contains({group, client_id}))
+      groups.insert(group);
+  }
+  return groups.size();
 }
 
 bool ConsumerPositions::reads_committed(const std::string& client_id, const TopicPartition& partition) const {

@@ -73,6 +73,8 @@ class ConsumerPositions {
 
   void on_fetch(Connection& connection, const kafka::FetchRequest& request, const broker::Broker& broker);
   void keep_only(const Partitions& owned, const std::string& client_id);
+  // Counts the groups that connected clients with this id have looked up, but never joined.
+  size_t groups_not_joined(const std::string& client_id) const;
 
   mutable std::mutex mutex_;
   uint64_t requests_ = 0;  // counts them, to order the events of different connections
@@ -82,6 +84,7 @@ class ConsumerPositions {
   struct FirstJoin {
     uint64_t joined = 0;
     uint64_t fetched_offsets = 0;  // its first OffsetFetch after that, or 0
+    TimePoint began_lookup{};      // its last SyncGroup or OffsetFetch
   };
   std::map<std::pair<std::string, std::string>, FirstJoin> first_joins_;
   std::deque<std::pair<BrokerId, std::string>> disconnected_;  // the most recent ones

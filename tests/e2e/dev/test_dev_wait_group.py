@@ -98,6 +98,44 @@ def test_the_fetch_of_a_newer_reader_with_the_same_client_id_does_not_count(clus
     reader.close()
 
 
+def test_a_reader_that_asks_for_its_start_just_before_the_member_does_not_count(cluster):
+    """librdkafka's member asks 100 ms after it has found no committed offset."""
+    producer = confluent_kafka.Producer(cluster.client_config)
+    producer.list_topics("orders", kzlib.LIMIT)
+    reader = new_consumer(cluster, "checker")
+    reader.committed([confluent_kafka.TopicPartition("orders", 0)], kzlib.LIMIT)
+    reader.assign([confluent_kafka.TopicPartition("orders", 0, 0)])
+    kzlib.wait_for("the reader's fetch", lambda: cluster.requests("fetch"))
+    reader.unassign()
+
+    def on_assign(consumer, partitions):
+        consumer.assign(partitions)
+        time.sleep(0.02)
+        reader.assign([confluent_kafka.TopicPartition("orders", 0, confluent_kafka.OFFSET_END)])
+
+    consumer = new_consumer(cluster)
+    consumer.subscribe(["orders"], on_assign=on_assign)
+    cluster.wait_for_group("billing", poll=lambda: consumer.poll(0.005))
+    producer.produce("orders", b"milk")
+    assert producer.flush(kzlib.LIMIT) == 0
+    assert consumer.poll(kzlib.LIMIT).value() == b"milk"
+    consumer.close()
+    reader.close()
+
+
+def test_a_reader_of_another_topic_does_not_block_the_wait(start_dev):
+    cluster = start_dev(topics={"orders": 1, "invoices": 1}, config=CONFIG)
+    reader = new_consumer(cluster, "checker")
+    reader.committed([confluent_kafka.TopicPartition("invoices", 0)], kzlib.LIMIT)
+    reader.assign([confluent_kafka.TopicPartition("invoices", 0, confluent_kafka.OFFSET_END)])
+    consumer = new_consumer(cluster)
+    consumer.subscribe(["orders"])
+    cluster.wait_for_group("billing", poll=lambda: consumer.poll(0.01))
+    assert obstacle(cluster) == ""
+    consumer.close()
+    reader.close()
+
+
 def test_a_reader_that_has_not_yet_looked_up_its_group_does_not_count(cluster):
     """librdkafka sometimes fetches first."""
     consumer = new_consumer(cluster, **{"client.id": "shared"})
