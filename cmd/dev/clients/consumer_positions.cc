@@ -1,5 +1,7 @@
 #include "cmd/dev/clients/consumer_positions.h"
 
+#include <utility>
+
 #include "core/kafka/consumer_protocol.h"
 #include "core/kafka/decode_request.h"
 #include "core/kafka/message/consumer_group_heartbeat.h"
@@ -74,9 +76,14 @@ void ConsumerPositions::on_request(ConnectionKey key, const RequestSummary& requ
   if (header.api_key == kafka::FindCoordinatorRequest::kApiKey) connection.looked_up_group = request.group;
   if (header.api_key == kafka::ListOffsetsRequest::kApiKey) connection.listed_offsets = requests_;
   if (const auto first = first_joins_.find({request.group, client_id}); first != first_joins_.end()) {
-    const bool fetches_offsets = header.api_key == kafka::OffsetFetchRequest::kApiKey;
-    if (fetches_offsets && first->second.fetched_offsets == 0) first->second.fetched_offsets = requests_;
-    if (fetches_offsets || header.api_key == kafka::SyncGroupRequest::kApiKey) first->second.began_lookup = now;
+    FirstJoin& member = first->second;
+    if (header.api_key == kafka::SyncGroupRequest::kApiKey) {
+      member.began_lookup = now;
+      member.needs_offsets = true;
+    } else if (header.api_key == kafka::OffsetFetchRequest::kApiKey) {
+      if (member.fetched_offsets == 0) member.fetched_offsets = requests_;
+      if (std::exchange(member.needs_offsets, false)) member.began_lookup = now;
+    }
   }
   // A consumer that changes from assign() to subscribe() keeps its connection, but looks up a new position.
   if (header.api_key == kafka::ListOffsetsRequest::kApiKey && connection.reading_since != 0)
@@ -137,6 +144,13 @@ void ConsumerPositions::keep_only(const Partitions& owned, const std::string& cl
   for (auto& [key, connection] : connections_) {
     if (connection.client_id == client_id) std::erase_if(connection.fetched, is_given_up);
   }
+}
+
+void ConsumerPositions::on_fault(const RequestSummary& request) {
+  if (request.header.api_key != kafka::OffsetFetchRequest::kApiKey) return;
+  const std::lock_guard held(mutex_);
+  const auto first = first_joins_.find({request.group, request.header.client_id.value_or("")});
+  if (first != first_joins_.end()) first->second.needs_offsets = true;
 }
 
 void ConsumerPositions::on_closed(ConnectionKey key) {

@@ -28,6 +28,8 @@ class ConsumerPositions {
   // Call it before `broker` handles the request. `body` follows the header.
   void on_request(ConnectionKey key, const RequestSummary& request, Reader body, const broker::Broker& broker,
                   TimePoint now);
+  // Call it when a fault rule applies to the request, which the client may then repeat.
+  void on_fault(const RequestSummary& request);
   void on_closed(ConnectionKey key);
 
   // Call it when the response to a fetch makes the client look up these positions again.
@@ -84,7 +86,8 @@ class ConsumerPositions {
   struct FirstJoin {
     uint64_t joined = 0;
     uint64_t fetched_offsets = 0;  // its first OffsetFetch after that, or 0
-    TimePoint began_lookup{};      // its last SyncGroup or OffsetFetch
+    TimePoint began_lookup{};      // its last SyncGroup, or the OffsetFetch that it needed after that
+    bool needs_offsets = true;     // otherwise an OffsetFetch is only a query of the application
   };
   std::map<std::pair<std::string, std::string>, FirstJoin> first_joins_;
   std::deque<std::pair<BrokerId, std::string>> disconnected_;  // the most recent ones

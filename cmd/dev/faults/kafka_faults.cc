@@ -248,6 +248,7 @@ class FaultySession final : public ClientSession, public std::enable_shared_from
       if (!hit) continue;
 
       traffic_.requests.set_fault(header.api_key, log_id, rule.id);
+      traffic_.positions.on_fault(summary);
       if (rule.drop_response) traffic_.positions.on_dropped(this);
       make_error_true(error, summary, services_, traffic_, {request.now, request.reactor});
       if (is_fetch && error == kafka::ErrorCode::kOffsetOutOfRange) {

@@ -130,8 +130,29 @@ def test_a_reader_of_another_topic_does_not_block_the_wait(start_dev):
     reader.assign([confluent_kafka.TopicPartition("invoices", 0, confluent_kafka.OFFSET_END)])
     consumer = new_consumer(cluster)
     consumer.subscribe(["orders"])
-    cluster.wait_for_group("billing", poll=lambda: consumer.poll(0.01))
+
+    def poll_and_query():
+        consumer.poll(0.01)
+        consumer.committed([confluent_kafka.TopicPartition("orders", 0)], kzlib.LIMIT)
+
+    cluster.wait_for_group("billing", poll=poll_and_query)
     assert obstacle(cluster) == ""
+    consumer.close()
+    reader.close()
+
+
+@pytest.mark.slow
+def test_a_reader_does_not_count_while_the_member_cannot_fetch_its_offsets(cluster):
+    consumer = new_consumer(cluster)
+    with cluster.fault("offset-fetch", error="COORDINATOR_LOAD_IN_PROGRESS", group="billing") as lookup:
+        consumer.subscribe(["orders"])
+        lookup.wait(poll=lambda: consumer.poll(0.01))
+        reader = new_consumer(cluster, "checker")
+        reader.assign([confluent_kafka.TopicPartition("orders", 0, confluent_kafka.OFFSET_END)])
+        kzlib.wait_for("the reader's fetch", lambda: cluster.requests("fetch"))
+        with pytest.raises(ClusterError, match="a consumer outside the group"):
+            cluster.run("dev", "wait", "group", "billing", "--timeout", "4s")
+    cluster.wait_for_group("billing", poll=lambda: consumer.poll(0.01))
     consumer.close()
     reader.close()
 
