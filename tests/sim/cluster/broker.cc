@@ -124,7 +124,6 @@ void SimBroker::check_role(broker::Partition& partition, const broker::Partition
   }
   if (state.is_leader && seen.led != state.leader_epoch) {
     seen.led = state.leader_epoch;
-    led_epochs_.emplace(tp, state.leader_epoch);
     const Offset end = log.log_end_offset();
     note(fmt::format("LEADS {} epoch {} from {}", tp.text(), state.leader_epoch, end));
     const StoredLog batches = stored(tp);
@@ -145,7 +144,10 @@ void SimBroker::check(broker::Partition& partition) {
   Seen& seen = seen_[tp];
   if (seen.partition.lock().get() != &partition) seen = {partition.weak_from_this(), log.topic_id()};
   seen.offline = log.offline();
-  if (seen.loaded_high_watermark < 0) seen.loaded_high_watermark = log.high_watermark();
+  if (seen.loaded_high_watermark < 0) {
+    seen.loaded_high_watermark = log.high_watermark();
+    seen.led_at_stop = last_led_.try_emplace(tp, -1).first->second;
+  }
   const Offset start = log.log_start_offset(), end = log.log_end_offset();
   const Offset upper = std::min(log.high_watermark(), end);
   if (!committed_.is_current(tp.topic, seen.topic_id)) {
@@ -176,13 +178,13 @@ void SimBroker::check(broker::Partition& partition) {
   }
   seen.high_watermark = std::clamp(seen.high_watermark, upper, end);
   const auto visit = [&](Bytes batch) {
-    // A leader can still commit its own records in the step that stops it, after which nothing is left to inspect.
+    // A leader can still commit records in the step that stops it, after which nothing is left to inspect.
     const kafka::BatchView view(batch);
-    const bool at_stop = view.last_offset() < seen.loaded_high_watermark && view.base_offset() >= committed_.end(tp) &&
-                         led_epochs_.contains({tp, view.leader_epoch()});
-    committed_.holds(id_, state.is_leader ? state.leader_epoch : at_stop ? view.leader_epoch() : -1, tp, batch);
+    const bool at_stop = view.last_offset() < seen.loaded_high_watermark && view.base_offset() >= committed_.end(tp);
+    committed_.holds(id_, state.is_leader ? state.leader_epoch : at_stop ? seen.led_at_stop : -1, tp, batch);
   };
   seen.checked = read_batches(log, std::max(std::min(seen.checked, end), start), upper, visit);
+  last_led_[tp] = state.is_leader ? state.leader_epoch : -1;
 }
 
 Offset SimBroker::read_batches(PartitionLog& log, Offset from, Offset upper, const std::function<void(Bytes)>& visit) {

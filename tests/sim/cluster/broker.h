@@ -94,6 +94,7 @@ class SimBroker {
     std::string directory{};
     bool offline = false;
     Offset loaded_high_watermark = -1;  // the first one that was observed
+    LeaderEpoch led_at_stop = -1;       // the epoch in which the previous process led when it ended
   };
   StoredLog stored(const TopicPartition& tp);
   // Runs a fault that removes data from the disk, and reports the batches that it destroyed.
@@ -149,7 +150,7 @@ class SimBroker {
   std::map<TopicPartition, Seen> seen_;
   // The highest leader epochs, across restarts.
   std::map<std::pair<TopicPartition, std::string>, LeaderEpoch> epochs_;  // by partition and topic id
-  std::set<std::pair<TopicPartition, LeaderEpoch>> led_epochs_;           // in all of its processes
+  std::map<TopicPartition, LeaderEpoch> last_led_;  // at the last inspection of any process; -1 as a follower
 };
 
 }  // namespace kz::sim
