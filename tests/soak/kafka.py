@@ -148,14 +148,16 @@ class BrokerHost:
             with contextlib.suppress(FileNotFoundError):  # a truncation has just deleted a segment
                 return b"".join(f.read_bytes() for f in sorted((self.data / partition).glob("*.log")))
 
-    def assert_healthy(self):
-        """Asserts that this broker reports a leader and a full ISR for every partition."""
+    def assert_healthy(self, lost=()):
+        """Asserts that this broker reports a leader and a full ISR for every partition, except for the `lost` ones,
+        which must be offline."""
         topics = self.ask("Metadata", 1, Topics=None)["Topics"]
         unhealthy = [
             f"{t['Name']}-{p['PartitionIndex']} has leader {p['LeaderId']} and ISR {p['IsrNodes']}"
             for t in topics
             for p in t["Partitions"]
-            if p["LeaderId"] < 0 or len(p["IsrNodes"]) < len(p["ReplicaNodes"])
+            if (p["LeaderId"] < 0) != (f"{t['Name']}-{p['PartitionIndex']}" in lost)
+            or len(p["IsrNodes"]) < len(p["ReplicaNodes"])
         ]
         assert topics and not unhealthy, f"broker {self.id}: {unhealthy[:5] or 'no metadata'}"
 
@@ -248,7 +250,7 @@ class Soak:
             ),
         )  # fmt: skip
 
-    def settle(self):
+    def settle(self, lost=()):
         """Waits until every broker has rejoined and reports a healthy cluster.
 
         A broker that started while its link was down exits a few seconds later, as Apache's does, possibly after the
@@ -260,7 +262,7 @@ class Soak:
             for h in self.hosts:
                 h.ensure_running()
             for h in self.hosts:
-                h.assert_healthy()
+                h.assert_healthy(lost)
             return True
 
         wait_for("the cluster to be healthy on every broker", settled)
@@ -329,6 +331,7 @@ class Soak:
         host.crash(watchdog=self.rng.random() < 0.7)
         with self.ledger.destroying_data():
             remove_data(host)
+        lost = [name for name in self.ledger.stored_only_on(host) if not (host.data / name).exists()]
         host.disk.sync()
         host.start()
         self.pause(0.1, 1)
@@ -336,8 +339,21 @@ class Soak:
             h.process.p.send_signal(signal.SIGCONT)
         if election is not None:
             self.restart_zookeeper(election)
+        if lost:
+            self.settle(lost)
+            self.accept_lost_logs()
         self.settle()
         self.rng.choice(self.hosts).back_up()
+
+    def accept_lost_logs(self):
+        wait_for(
+            "the election for the lost logs",
+            lambda: kzlib.run(
+                self.kz, "leader-election", "--bootstrap-server", self.bootstrap, "--election-type", "unclean",
+                "--lost-partitions", check=0,
+            ),
+        )  # fmt: skip
+        self.counts["accepted losses of an only replica"] += 1
 
     def fault_stop(self, host):
         host.stop()

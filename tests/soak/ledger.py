@@ -172,6 +172,9 @@ class Ledger:
         for p in self.partitions:
             p.sizes = SMALL
 
+    def stored_only_on(self, host):
+        return [p.name for p in self.partitions if TOPICS[p.topic].assignment == str(host.id)]
+
     def check_synced(self):
         """With flush.messages=1, no power cut may leave an acknowledged record on fewer disks than
         min.insync.replicas."""
