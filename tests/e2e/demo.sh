@@ -6,7 +6,7 @@ kz=${1:-build/kz}
 dir=$(mktemp -d /tmp/kz-demo.XXXXXX)
 cleanup() {
   exec 2> /dev/null
-  jobs -p | xargs -r kill -9 || true
+  for job in $(jobs -p); do kill -9 "$job" || true; done  # a minimal system has only the shell's kill
   wait
   rm -rf "$dir"
 }
