@@ -57,7 +57,12 @@ pkg_check_modules(lz4 REQUIRED IMPORTED_TARGET liblz4)
 pkg_check_modules(protobuf REQUIRED IMPORTED_TARGET protobuf>=3.21)
 # The parser of .proto files is in libprotobuf, but Debian packages its header with libprotoc.
 find_file(KZ_PROTOBUF_PARSER_HEADER google/protobuf/compiler/parser.h HINTS ${protobuf_INCLUDEDIR} REQUIRED)
+# pkgconf 1.8 needs a minute to visit every path through Abseil's libraries. A shared RE2 loads the deeper ones itself.
+if(NOT KZ_STATIC)
+  set(ENV{PKG_CONFIG_MAXIMUM_TRAVERSE_DEPTH} 5)
+endif()
 pkg_check_modules(re2 REQUIRED IMPORTED_TARGET re2)
+unset(ENV{PKG_CONFIG_MAXIMUM_TRAVERSE_DEPTH})
 set_property(TARGET PkgConfig::re2 PROPERTY INTERFACE_COMPILE_OPTIONS "")  # some releases of re2.pc set -std=c++11
 pkg_check_modules(yaml REQUIRED IMPORTED_TARGET yaml-0.1)
 pkg_check_modules(zstd REQUIRED IMPORTED_TARGET libzstd)
