@@ -34,8 +34,9 @@ create() {
   }
   echo "Creating a Python $version environment in build/python/$name."
   "$python" -m venv --clear "$directory"
+  # Some packages have no wheel. The tests do not need them optimized, and the compiler is then much quicker.
   for file in $requirements; do
-    "$directory/bin/python" -m pip install --quiet --disable-pip-version-check --no-deps --requirement "$root/$file" || {
+    CFLAGS="${CFLAGS:-} -O0" "$directory/bin/python" -m pip install --quiet --disable-pip-version-check --no-deps --requirement "$root/$file" || {
       echo "pip cannot install $file. It needs PyPI, and the packages of: scripts/packages.sh test"
       exit 1
     }
