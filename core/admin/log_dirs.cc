@@ -13,7 +13,7 @@ namespace {
 // An older broker sends only the English texts, and a newer one may send a code that has no wording here.
 Finding stall_finding(const kafka::DescribeLogDirsResponse::KzStalledWork& s) {
   const Level level = s.work == "disk" || s.work == "topic-id" ? Level::kProblem : Level::kWarning;
-  boost::json::error_code error;
+  boost::system::error_code error;
   const boost::json::value arguments = boost::json::parse(s.arguments, error);
   if (find_wording(s.code) != nullptr && arguments.is_object()) return {level, s.code, "", arguments.get_object()};
   return error_finding(level, "work_stalled", "", {.message = s.problem, .remedy = s.advice});

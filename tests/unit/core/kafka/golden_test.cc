@@ -95,7 +95,7 @@ void check_golden(const MessageType& type, int16_t version, const std::map<std::
   CAPTURE(json);
   const std::string& kafkas = golden.at("json");
   CAPTURE(kafkas);
-  boost::json::error_code error;
+  boost::system::error_code error;
   const auto parsed = boost::json::parse(json, error);
   REQUIRE_FALSE(error);
   CHECK(same_json(parsed, boost::json::parse(kafkas)));
